@@ -22,7 +22,8 @@ export interface HousekeepingOptions
 
 /**
  * How often the timer fires. An idle replica lets several ticks pass between two timers, because
- * waking up costs more than the work that is done.
+ * waking up costs more than the work that is done. It keeps that pace for occasional requests that
+ * end within a tick, since no timeout or retry could concern them.
  */
 interface Pace {
   /** Core ticks per firing of the timer. */
@@ -30,8 +31,10 @@ interface Pace {
 }
 
 const BUSY: Pace = { everyTicks: 1 };
-/** The replica must be idle for this many ticks before the timer slows down. */
+/** After trouble or a stream of requests, this many idle ticks pass before the timer slows down. */
 const IDLE_TICKS = 20;
+/** The same after a request that has merely taken longer than a tick. */
+const IDLE_TICKS_AFTER_REQUEST = 2;
 const MAX_TICKS_AT_ONCE = 15;
 /** If a timer fires later than this, the process was paused. */
 const LATE_TICKS = 2;
@@ -49,7 +52,11 @@ export class Housekeeping {
   #lateMs = 0;
   #stopTicks: () => void = () => undefined;
   #pace = BUSY;
-  #idleTicks = 0;
+  #idleTicksLeft = IDLE_TICKS;
+  #hadWork = false;
+  #workBeganAtMs = Number.NEGATIVE_INFINITY;
+  /** Set at the idle pace while there is work: it fires if that work lasts for a tick. */
+  #workTimer: { readonly dueAtMs: number; readonly stop: () => void } | undefined;
 
   constructor(options: HousekeepingOptions) {
     this.#options = options;
@@ -63,6 +70,7 @@ export class Housekeeping {
 
   stop(): void {
     this.#stopTicks();
+    this.#stopWorkTimer();
     this.#options.store.reclaimer?.stop();
   }
 
@@ -80,26 +88,82 @@ export class Housekeeping {
   }
 
   /**
-   * Returns to the fast tick rate if there is work. Call it at the end of each turn of the
-   * replica loop.
+   * Returns to the fast tick rate if there is trouble or much work. Call it at the end of each turn
+   * of the replica loop.
    */
   onTurnEnd(): void {
-    if (this.#pace !== BUSY && !this.#isIdle()) this.#setPace(BUSY);
+    const hasWork = this.#hasWork();
+    if (hasWork && !this.#hadWork) this.#onWorkBegun();
+    if (!hasWork && this.#hadWork) this.#onWorkEnded();
+    this.#hadWork = hasWork;
+    if (this.#pace !== BUSY && !this.#isCalm()) this.#hurry();
+  }
+
+  #onWorkBegun(): void {
+    const { clock, limits, scheduler } = this.#options;
+    const nowMs = clock.nowMs();
+    const isStream = nowMs - this.#workBeganAtMs < limits.tickMs;
+    this.#workBeganAtMs = nowMs;
+    if (isStream) return this.#hurry();
+    if (this.#pace === BUSY) return;
+    const stop = scheduler.every(limits.tickMs, () => this.#onLongWork(nowMs));
+    this.#workTimer = { dueAtMs: nowMs + limits.tickMs, stop };
+  }
+
+  /**
+   * A leader also gets the ticks from before the work, so that its heartbeat is on time. A follower
+   * does not: they could come after a message that has reset its election timer.
+   */
+  #onLongWork(beganAtMs: number): void {
+    const { limits, loop } = this.#options;
+    this.#idleTicksLeft = IDLE_TICKS_AFTER_REQUEST;
+    this.#setPace(BUSY);
+    this.#post(() => {
+      const before = Math.round((beganAtMs - this.#tickedAtMs) / limits.tickMs);
+      const isOwed = loop.core.role.name === 'leader' && before > 0;
+      this.#tick(isOwed ? Math.min(before + 1, limits.core.heartbeatTicks) : 1);
+    });
+  }
+
+  /** A stall can hide long work from its timer, if the work ends in the first turn after it. */
+  #onWorkEnded(): void {
+    const { clock, limits } = this.#options;
+    const dueAtMs = this.#workTimer?.dueAtMs ?? Number.POSITIVE_INFINITY;
+    if (clock.nowMs() - dueAtMs >= limits.tickMs) this.#hurry();
+    this.#workTimer?.stop();
+    this.#workTimer = undefined;
+  }
+
+  #stopWorkTimer(): void {
+    if (this.#workTimer === undefined) return;
+    this.#workTimer.stop();
+    this.#lateMs = Math.max(this.#lateMs, this.#options.clock.nowMs() - this.#workTimer.dueAtMs);
+    this.#workTimer = undefined;
+  }
+
+  #hurry(): void {
+    this.#idleTicksLeft = IDLE_TICKS;
+    if (this.#pace !== BUSY) this.#setPace(BUSY);
   }
 
   #setPace(pace: Pace): void {
-    const { limits, loop, scheduler } = this.#options;
+    const { limits, scheduler } = this.#options;
     this.#stopTicks();
+    if (pace === BUSY) this.#stopWorkTimer();
     this.#pace = pace;
-    this.#idleTicks = 0;
     this.#noteLateness();
     const tick = (): void => (pace === BUSY ? this.#tick(1) : this.#catchUp(pace.everyTicks));
     this.#stopTicks = scheduler.every(pace.everyTicks * limits.tickMs, () => {
       this.#noteLateness();
-      // After a stall, read the queued messages first, so that no peer is wrongly timed out.
-      if (this.#lateMs > LATE_TICKS * limits.tickMs) scheduler.defer(() => loop.post(tick));
-      else loop.post(tick);
+      this.#post(tick);
     });
+  }
+
+  #post(tick: () => void): void {
+    const { limits, loop, scheduler } = this.#options;
+    // After a stall, read the queued messages first, so that no peer is wrongly timed out.
+    if (this.#lateMs > LATE_TICKS * limits.tickMs) scheduler.defer(() => loop.post(tick));
+    else loop.post(tick);
   }
 
   /** Records how late the timer is. Call it whenever the timer starts a new period. */
@@ -121,7 +185,7 @@ export class Housekeeping {
    */
   #catchUp(ticks: number): void {
     const isLate = this.#ticksSince() > this.#pace.everyTicks + LATE_TICKS;
-    if (isLate) this.#setPace(BUSY);
+    if (isLate) this.#hurry();
     this.#tick(isLate ? 1 : Math.min(ticks, this.#pace.everyTicks));
   }
 
@@ -144,14 +208,21 @@ export class Housekeeping {
     return { everyTicks: ticks };
   }
 
-  /** Whether the replica is idle: no work is pending, and heartbeats flow normally. */
-  #isIdle(): boolean {
-    const { change, loop, reads, store, writes } = this.#options;
-    const { election, learner, limits, membership, role, self } = loop.core;
-    if (loop.commit.isBusy || writes.size + reads.size > 0 || !change.isIdle) return false;
-    if (Math.max(learner.announced.upTo, learner.chosenUpTo) > store.appliedUpTo) return false;
+  #hasWork(): boolean {
+    const { loop, reads, store, writes } = this.#options;
+    const { learner, role } = loop.core;
+    if (loop.commit.isBusy || writes.size + reads.size > 0) return true;
+    if (Math.max(learner.announced.upTo, learner.chosenUpTo) > store.appliedUpTo) return true;
+    return role.name === 'leader' && role.inFlight.size > 0;
+  }
+
+  /** Whether heartbeats flow normally, and neither the leader nor the members are changing. */
+  #isCalm(): boolean {
+    const { change, loop } = this.#options;
+    const { election, limits, membership, role, self } = loop.core;
+    if (!change.isIdle) return false;
     if (role.name === 'leader') {
-      if (role.inFlight.size > 0 || role.transfer !== undefined) return false;
+      if (role.transfer !== undefined) return false;
       const heard = [...role.ticksSinceHeard].filter(([, ticks]) => ticks <= limits.heartbeatTicks);
       return isPhase2Quorum(membership, new Set([self, ...heard.map(([id]) => id)]));
     }
@@ -181,9 +252,19 @@ export class Housekeeping {
     if (nowMs - this.#statusSentAtMs >= limits.statusMs - limits.tickMs / 2) {
       this.#sendStatus(nowMs);
     }
-    if (this.#pace !== BUSY) return;
-    this.#idleTicks = this.#isIdle() ? this.#idleTicks + 1 : 0;
-    if (this.#idleTicks >= IDLE_TICKS && this.#maySlowDown()) this.#setPace(this.#idlePace());
+    if (this.#pace === BUSY) this.#slowDownIfIdle();
+  }
+
+  #slowDownIfIdle(): void {
+    if (!this.#isCalm()) return this.#hurry();
+    if (this.#hasWork()) {
+      this.#idleTicksLeft = Math.max(this.#idleTicksLeft, IDLE_TICKS_AFTER_REQUEST);
+      return;
+    }
+    this.#idleTicksLeft -= 1;
+    if (this.#idleTicksLeft > 0 || !this.#maySlowDown()) return;
+    this.#hadWork = false;
+    this.#setPace(this.#idlePace());
   }
 
   #tickReads(nowMs: number): void {

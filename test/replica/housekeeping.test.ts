@@ -1,5 +1,5 @@
 /** An idle replica wakes up rarely, and still reacts in time. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from '../../src/replica/limits.ts';
 import { CalmWorld, put } from './calm-world.ts';
 
@@ -35,6 +35,65 @@ test('a leader becomes idle again no matter at which tick its work ends', () => 
     const { events } = world.time;
     world.runMs(1_000);
     expect(world.time.events - events).toBeLessThan(300);
+  }
+});
+
+/** Counts how often the replicas do their periodic work during `run`. */
+function choresIn(world: CalmWorld, run: () => void): number {
+  const ticks = world.replicas.map(({ id }) => {
+    const { replica } = world.host(id);
+    if (replica === undefined) throw new Error(`replica ${id} has no state`);
+    return vi.spyOn(replica.peers, 'tick');
+  });
+  run();
+  const count = ticks.reduce((sum, spy) => sum + spy.mock.calls.length, 0);
+  for (const spy of ticks) spy.mockRestore();
+  return count;
+}
+
+test.for(['leader', 'follower'])('five puts a second at the %s start no fast timer', (role) => {
+  const world = idleWorld();
+  const at = role === 'leader' ? world.leader : (world.followers[0] ?? 0);
+  const chores = choresIn(world, () => {
+    for (let puts = 0; puts < 5; puts += 1) {
+      const written = world.write(at, put('a'));
+      world.runMs(203);
+      expect(written.answer.type).toBe('applied');
+    }
+  });
+  // Heartbeats account for 60. Three fast timers would make it 300.
+  expect(chores).toBeLessThan(90);
+});
+
+test('a request that is stuck has every tick, and so does a stream of requests', () => {
+  const world = idleWorld();
+  const { followers, leader } = world;
+  const stream = choresIn(world, () => {
+    const untilMs = world.time.nowMs() + 20 * tickMs;
+    while (world.time.nowMs() < untilMs) world.answered(world.write(leader, put('a')));
+  });
+  expect(stream).toBeGreaterThanOrEqual(3 * 18);
+  world.runMs(SETTLED_MS);
+  for (const id of followers) world.replica(id).standStill(Number.POSITIVE_INFINITY);
+  world.read(leader);
+  expect(choresIn(world, () => world.runMs(4.5 * tickMs))).toBeGreaterThanOrEqual(4);
+});
+
+test('a write does not make followers give up on their leader early', () => {
+  const timeoutMs = core.leaderTimeoutTicks * tickMs;
+  // The write comes at each moment between two heartbeats.
+  for (let afterMs = 0; afterMs < core.heartbeatTicks * tickMs; afterMs += tickMs) {
+    const world = idleWorld();
+    const { leader } = world;
+    world.runMs(afterMs);
+    const sinceMs = world.time.nowMs();
+    world.answered(world.write(leader, put('a')));
+    world.replica(leader).standStill(Number.POSITIVE_INFINITY);
+    const sent = world.sent.length;
+    const isAsked = (): boolean =>
+      world.sent.slice(sent).some(({ message }) => message.type === 'checkCampaign');
+    world.until(isAsked, 'a pre-vote');
+    expect(world.time.nowMs() - sinceMs).toBeGreaterThanOrEqual(timeoutMs - tickMs);
   }
 });
 
