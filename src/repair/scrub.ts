@@ -22,7 +22,7 @@ export interface ScrubLimits {
   /** The pause between two scrubs is 99 times the duration of the last one, within these bounds. */
   readonly minPauseMs: number;
   readonly maxPauseMs: number;
-  /** Bytes that the scrub reads per tick while the replica serves requests. */
+  /** Bytes that the scrub reads per tick, on average, while the replica serves requests. */
   readonly pieceBytes: number;
 }
 
@@ -78,10 +78,12 @@ interface Pass {
   readonly beganAtMs: number;
   /** Bytes of records read so far in this scrub pass. */
   bytes: number;
+  /** Once it has read this many, a serving replica pauses until the next timer. */
+  pauseAtBytes: number;
 }
 
-/** The scrub's reads are this many times larger until the replica starts serving requests. */
-const EARLY_PIECES = 16;
+/** The scrub takes the pieces of this many ticks at once, because waking up costs more than verifying. */
+const TICKS_AT_ONCE = 16;
 /** The fraction of the startup wait that must pass before the scrub's throughput is estimated. */
 const SAMPLE_SHARE = 0.1;
 /** How often to check, between two passes, whether the next one is due. */
@@ -122,9 +124,9 @@ export class Scrub {
     const nowMs = this.#options.clock.nowMs();
     if (nowMs >= this.#servableAtMs) this.#serve();
     if (this.#isReading || this.#isOver) return;
-    if (this.#pass !== undefined) this.#read(this.#pass);
+    if (this.#pass !== undefined) this.#resume(this.#pass);
     else if (nowMs >= this.#nextAtMs) {
-      this.#tickEvery(this.#options.tickMs);
+      this.#tickEvery(TICKS_AT_ONCE * this.#options.tickMs);
       this.#begin();
     }
   }
@@ -134,15 +136,19 @@ export class Scrub {
     if (scrub instanceof DamagedStateError) return this.#damaged(scrub);
     if (scrub === undefined) return this.#end();
     const beganAtMs = this.#options.clock.nowMs();
-    this.#pass = { scrub, beganAtMs, bytes: 0 };
-    this.#read(this.#pass);
+    this.#pass = { scrub, beganAtMs, bytes: 0, pauseAtBytes: 0 };
+    this.#resume(this.#pass);
+  }
+
+  #resume(pass: Pass): void {
+    pass.pauseAtBytes = pass.bytes + TICKS_AT_ONCE * this.#options.limits.pieceBytes;
+    this.#read(pass);
   }
 
   #read(pass: Pass): void {
     const { limits, onFatal } = this.#options;
-    const maxBytes = (this.#isServable ? 1 : EARLY_PIECES) * limits.pieceBytes;
     this.#isReading = true;
-    pass.scrub.read(maxBytes, (error, piece) => {
+    pass.scrub.read(TICKS_AT_ONCE * limits.pieceBytes, (error, piece) => {
       this.#isReading = false;
       if (this.#isOver) return this.#closePass();
       if (error instanceof DamagedStateError) return this.#damaged(error);
@@ -155,7 +161,8 @@ export class Scrub {
     if (isLast) return this.#end();
     pass.bytes += bytes;
     // Scrub at full speed until the replica serves requests, since nothing competes with it.
-    if (!this.#isServable) this.#read(pass);
+    if (!this.#isServable) this.#resume(pass);
+    else if (pass.pauseAtBytes - pass.bytes >= bytes) this.#read(pass);
     if (this.#isTooLarge(pass)) this.#serve();
   }
 
@@ -181,6 +188,7 @@ export class Scrub {
   #serve(): void {
     if (this.#isServable) return;
     this.#isServable = true;
+    if (this.#pass !== undefined) this.#tickEvery(TICKS_AT_ONCE * this.#options.tickMs);
     this.#options.onServable();
   }
 

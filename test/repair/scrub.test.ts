@@ -5,6 +5,7 @@ import type { Entry } from '../../src/storage/database/database.ts';
 import { LegacyScrub } from '../../src/storage/legacy-store/legacy-scrub.ts';
 import { EMPTY_META, writeMeta } from '../../src/storage/state/state-meta.ts';
 import { currentKey, sealItem } from '../../src/storage/legacy-store/state-records.ts';
+import type { ScrubPass } from '../../src/storage/state/state.ts';
 import { ContentSum } from '../../src/storage/state/content-sum.ts';
 
 const LIMITS = { waitMs: 0, minPauseMs: 60_000, maxPauseMs: 3_600_000, pieceBytes: 1 };
@@ -146,4 +147,43 @@ test('the first pass delays a replica only if it can end in time', () => {
     new Bench(records, pieceMs, { stateBytes, waitMs: 500 }).servedAtMs;
   expect(servedAtMs(40)).toBe(11 * 40);
   expect(servedAtMs(60)).toBe(60);
+});
+
+test('a serving replica wakes up rarely for its scrub, and keeps the rate of its limit', () => {
+  const timer = { everyMs: 0, run: (): void => undefined };
+  let readBytes = 0;
+  // A store may return less than it is asked for.
+  const read: ScrubPass['read'] = (maxBytes, done) => {
+    const bytes = Math.min(maxBytes, 4_000);
+    readBytes += bytes;
+    if (readBytes > bytes) done(undefined, { bytes, isLast: false });
+    else endFirstRead = () => done(undefined, { bytes, isLast: false });
+  };
+  let endFirstRead = (): void => undefined;
+  const scrub = new Scrub({
+    store: { openScrub: () => ({ read, close: () => undefined }) },
+    clock: { nowMs: () => 0 },
+    scheduler: {
+      every: (everyMs, run) => {
+        Object.assign(timer, { everyMs, run });
+        return () => undefined;
+      },
+      defer: (run) => run(),
+    },
+    tickMs: TICK_MS,
+    limits: { ...LIMITS, pieceBytes: 1_000 },
+    watchDisk: () => () => undefined,
+    onServable: () => undefined,
+    onWhole: () => undefined,
+    onDamaged: ({ message }) => expect.unreachable(message),
+    onFatal: ({ message }) => expect.unreachable(message),
+  });
+  // The wait is over, so the replica serves.
+  timer.run();
+  endFirstRead();
+  const before = readBytes;
+  timer.run();
+  expect(timer.everyMs).toBeGreaterThan(10 * TICK_MS);
+  expect(readBytes - before).toBe((timer.everyMs / TICK_MS) * 1_000);
+  scrub.close();
 });

@@ -11,6 +11,9 @@ import type { ScrubPass, ScrubPiece } from '../state/state.ts';
 import { isCurrentItem } from './state-records.ts';
 import type { SizeCount } from './state-size.ts';
 
+/** What is read at once is also verified at once, in one turn of the event loop. */
+const TURN_BYTES = 64 * 1024;
+
 export class LegacyScrub implements ScrubPass {
   readonly #view: StateView;
   /** Counts the keys. Present only in the first scrub pass. */
@@ -24,7 +27,7 @@ export class LegacyScrub implements ScrubPass {
   }
 
   read(maxBytes: number, done: (error: Error | undefined, piece: ScrubPiece) => void): void {
-    this.#view.read(this.#after, maxBytes, (error, { entries }) => {
+    this.#view.read(this.#after, Math.min(maxBytes, TURN_BYTES), (error, { entries }) => {
       const piece = error ?? caught(() => this.#add(entries));
       if (piece instanceof Error) done(piece, { bytes: 0, isLast: false });
       else done(undefined, piece);
