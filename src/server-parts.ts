@@ -200,6 +200,8 @@ function buildNetwork(parts: Parts): HttpNetwork {
       onMessage(from, message, said) {
         parts.monitor.hear(from, message);
         parts.host.onMessage(from, message, said);
+        // Heartbeats are what wakes an idle follower, whose own timer hardly ever fires.
+        if (message.type === 'heartbeat') CHORES.fireDue();
       },
       knownWritesFor: (peer, type) => parts.host.knownWritesFor(peer, type),
       isLost: () => parts.host.isLost(),

@@ -38,7 +38,7 @@ export class LooseTimers {
     return () => cancel();
   }
 
-  /** Fires the timers that are due. Call it when an exact timer has woken the process. */
+  /** Fires the timers that are due. Call it when something else has woken the process. */
   fireDue(): void {
     const untilMs = performance.now() + EARLY_MS;
     const due = [...this.#waiting].filter(({ dueAtMs }) => dueAtMs <= untilMs);

@@ -18,7 +18,7 @@ export interface IncomingLinksOptions {
   readonly keys: PeerKeys;
   readonly addresses: AddressBook;
   readonly warnings: PeerWarnings;
-  readonly outgoing: Pick<OutgoingLinks, 'hurry' | 'showNewestSecret'>;
+  readonly outgoing: Pick<OutgoingLinks, 'hearVote' | 'hurry' | 'showNewestSecret'>;
   readonly handlers: Pick<NetworkHandlers, 'onLink' | 'onLinkClosed' | 'onMessage'>;
   readonly onChange: (peer: ReplicaId, linked: boolean, why: string) => void;
 }
@@ -86,6 +86,7 @@ export class IncomingLinks {
         this.#options.outgoing.showNewestSecret(frame.from);
       return;
     }
+    if (body.type === 'accepted') this.#options.outgoing.hearVote(frame.from, body);
     this.#options.handlers.onMessage(frame.from, body, frame.knownWrites);
   }
 }

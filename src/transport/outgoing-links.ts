@@ -1,6 +1,7 @@
 /** The streams that this replica opens: a link and a heartbeat lane to each peer. */
 import { Scratch } from '../runtime/scratch.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
+import type { Accepted } from '../paxos/messages.ts';
 import { HEARTBEAT_LANES } from '../levels/gates.ts';
 import { levelOf } from '../paxos/cluster-level.ts';
 import type { AddressBook } from './address-book.ts';
@@ -60,6 +61,10 @@ export class OutgoingLinks {
     const hasLanes = levelOf(this.#options.directory.membership ?? {}) >= HEARTBEAT_LANES;
     const isCopied = hasLanes && this.#lanes.get(to)?.accompany(message, line) === true;
     return link.send(line) || isCopied;
+  }
+
+  hearVote(from: ReplicaId, vote: Accepted): void {
+    this.#lanes.get(from)?.hearVote(vote);
   }
 
   /** Memory for the body of a large message. It is reused once all links have sent theirs. */

@@ -1,9 +1,10 @@
 /** Heartbeats overtake large messages on a slow link, from level 4 on. */
 import { Buffer } from 'node:buffer';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { Links } from '../../src/dev/links/links.ts';
 import { HEARTBEAT_LANES } from '../../src/levels/gates.ts';
 import type { Level } from '../../src/paxos/cluster-level.ts';
+import { HeartbeatLane } from '../../src/transport/heartbeat-lane.ts';
 import { accept, heartbeat, membershipOf, Station } from './network-kit.ts';
 import { until } from '../support/until.ts';
 
@@ -84,4 +85,35 @@ test('the answer to a read arrives before the proposal that fills the link', asy
   await until(() => sender.network.send(2, answer) && types().length > 0);
   expect(types()).not.toContain('accept');
   links.heal();
+});
+
+test.for([
+  { sent: [1, 2], vote: { slot: 2 }, isCopied: false, when: 'the vote for the last proposal' },
+  { sent: [1, 2], vote: { slot: 1 }, isCopied: true, when: 'a vote for an earlier one' },
+  { sent: [1, 1], vote: { slot: 1 }, isCopied: true, when: 'a vote for one that was repeated' },
+  { sent: [1, 2, 1], vote: { slot: 2 }, isCopied: true, when: 'a vote before a repetition' },
+  { sent: [1], vote: { slot: 1, epoch: 2 }, isCopied: true, when: 'a vote in another epoch' },
+])('after $when, heartbeats are copied: $isCopied', async ({ isCopied, sent, vote }) => {
+  const { receiver, sender, types } = await linkedPair(HEARTBEAT_LANES);
+  for (const slot of sent) sender.network.send(2, accept(slot, LARGE));
+  // The second stream is open once a heartbeat has arrived twice.
+  let beats = 0;
+  await until(() => {
+    if (types().length > sent.length + beats) return true;
+    beats += Number(sender.network.send(2, heartbeat(0)));
+    return false;
+  });
+  await until(() => receiver.network.isLinked(1));
+  receiver.network.send(1, {
+    type: 'accepted',
+    epoch: 1,
+    ballot: { round: 1, leader: 1 },
+    ...vote,
+  });
+  await until(() => sender.messages.length > 0);
+  const copies = vi.spyOn(HeartbeatLane.prototype, 'accompany');
+  onTestFinished(() => copies.mockRestore());
+  sender.network.send(2, heartbeat(0));
+  await until(() => copies.mock.results.length > 0);
+  expect(copies).toHaveLastReturnedWith(isCopied);
 });
