@@ -1,5 +1,4 @@
 /** `synod completion`: prints a shell's completion script, and serves the script's queries. */
-import tab from '@bomb.sh/tab/commander';
 import type { RootCommand } from '@bomb.sh/tab';
 import { Client } from '../client/client.ts';
 import type { StrictCommand } from '../process/command-line/strict-command.ts';
@@ -22,10 +21,19 @@ const MAX_KEYS = 100;
 /** The key lookup timeout is short, because the user has just pressed Tab. */
 const RESPONSE_MS = 500;
 
-export function printScript(program: StrictCommand, wanted: string | undefined): void {
+/** In the CommonJS bundle, a static import would take the whole ES module for its default export. */
+async function completionOf(program: StrictCommand): Promise<RootCommand> {
+  const { default: tab } = await import('@bomb.sh/tab/commander');
+  return tab(program);
+}
+
+export async function printScript(
+  program: StrictCommand,
+  wanted: string | undefined,
+): Promise<void> {
   const shell = SHELLS.find((one) => one === wanted);
   if (shell === undefined) program.error(`name your shell: ${SHELLS.join(', ')}`);
-  tab(program).setup('synod', 'synod', shell);
+  (await completionOf(program)).setup('synod', 'synod', shell);
 }
 
 /** Shells call `synod complete -- WORD...`, with what was typed so far. */
@@ -34,7 +42,7 @@ export async function completeWith(
   words: readonly string[],
 ): Promise<void> {
   await program.commands.find((one) => one.name() === words[2])?.loadDetails?.();
-  const completion = tab(program);
+  const completion = await completionOf(program);
   await offerKeys(completion, words);
   completion.parse(words.slice(2));
 }

@@ -101,7 +101,7 @@ export function buildProgram(calledAs: CalledAs = INSTALLED, firstWord?: string)
   );
   withoutCluster(completion).action(async (shell: string | undefined) => {
     if (program.opts()['json'] === true) program.error('--json: a script is not JSON');
-    (await import('./completion.ts')).printScript(program, shell);
+    await (await import('./completion.ts')).printScript(program, shell);
   });
   program.helpCommand('help [command]', 'show the options and examples of a command');
   return program.addHelpText('after', EXAMPLES);

@@ -2,13 +2,14 @@
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
-import { freeBasePort, makeFolder, makePlace } from './launcher.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+import { freeBasePort, makeFolder } from './launcher.ts';
 import { SingleReplica } from './single-replica.ts';
 import { SynodCommand } from './synod-command.ts';
 
 /** Runs a command, and returns the CommonJS files that it has loaded: all of ours are. */
 async function loadedBy(synod: SynodCommand, ...words: readonly string[]) {
-  const folder = makePlace();
+  const folder = temporaryFolder();
   const [hook, list] = [path.join(folder, 'hook.cjs'), path.join(folder, 'list')];
   writeFileSync(
     hook,
