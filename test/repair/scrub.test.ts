@@ -152,6 +152,7 @@ test('the first pass delays a replica only if it can end in time', () => {
 test('a serving replica wakes up rarely for its scrub, and keeps the rate of its limit', () => {
   const timer = { everyMs: 0, run: (): void => undefined };
   let readBytes = 0;
+  let endFirstRead: (() => void) | undefined;
   // A store may return less than it is asked for.
   const read: ScrubPass['read'] = (maxBytes, done) => {
     const bytes = Math.min(maxBytes, 4_000);
@@ -159,7 +160,6 @@ test('a serving replica wakes up rarely for its scrub, and keeps the rate of its
     if (readBytes > bytes) done(undefined, { bytes, isLast: false });
     else endFirstRead = () => done(undefined, { bytes, isLast: false });
   };
-  let endFirstRead = (): void => undefined;
   const scrub = new Scrub({
     store: { openScrub: () => ({ read, close: () => undefined }) },
     clock: { nowMs: () => 0 },
@@ -180,7 +180,7 @@ test('a serving replica wakes up rarely for its scrub, and keeps the rate of its
   });
   // The wait is over, so the replica serves.
   timer.run();
-  endFirstRead();
+  endFirstRead?.();
   const before = readBytes;
   timer.run();
   expect(timer.everyMs).toBeGreaterThan(10 * TICK_MS);

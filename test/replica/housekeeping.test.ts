@@ -51,12 +51,18 @@ function choresIn(world: CalmWorld, run: () => void): number {
   return count;
 }
 
-test.for(['leader', 'follower'])('five puts a second at the %s start no fast timer', (role) => {
+test.for([
+  { role: 'leader', what: 'puts', operation: put('a') },
+  { role: 'follower', what: 'puts', operation: put('a') },
+  { role: 'follower', what: 'renewals', operation: { type: 'leaseRenew', lease: 1 } as const },
+])('five $what a second at the $role start no fast timer', ({ operation, role }) => {
   const world = idleWorld();
+  world.answered(world.write(world.leader, { type: 'leaseGrant', ttlMs: 60_000 }));
+  world.runMs(SETTLED_MS);
   const at = role === 'leader' ? world.leader : (world.followers[0] ?? 0);
   const chores = choresIn(world, () => {
-    for (let puts = 0; puts < 5; puts += 1) {
-      const written = world.write(at, put('a'));
+    for (let writes = 0; writes < 5; writes += 1) {
+      const written = world.write(at, operation);
       world.runMs(203);
       expect(written.answer.type).toBe('applied');
     }
