@@ -10,6 +10,7 @@ import type { LeadersBallot } from './leases/lease-operations.ts';
 import type { LeaseId, Lifetime } from './lifetime.ts';
 import type { QuotaLookup } from './quotas/quota.ts';
 import type { PackedKeys } from './range-deletes/packed-keys.ts';
+import type { SharedMap } from './shared-map.ts';
 
 /** The revision and cluster time at which an operation is applied. */
 export interface Moment {
@@ -38,12 +39,14 @@ export interface ApplyContext extends Moment {
   readonly hasTimers?: boolean;
   /** From level 8, a new waiter removes those that have timed out only if the queue is full. */
   readonly weedsFullQueues?: boolean;
+  /** Whether lists of names are kept in pages (name-lists.ts), as they are from cluster level 8. */
+  readonly hasPages?: boolean;
   /** May be absent if the store has no quotas. */
   readonly quotas?: QuotaLookup;
   /** The owner of the leases that the command creates (`Lease.createdBy`). */
   readonly createdBy?: number | undefined;
   /** All tokens, of which an expired one can make room for a new one. Absent below cluster level 7. */
-  readonly tokens?: ReadonlyMap<string, Secrets> | undefined;
+  readonly tokens?: SharedMap<Secrets> | undefined;
 }
 
 /** A read-only view of the store, including the effects of all earlier operations. */

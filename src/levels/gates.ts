@@ -38,6 +38,7 @@
  *      - the history keeps the author and the note of each revision (kv/authorship.ts)
  *      - renewing a lease creates no revision (kv/leases/lease-timers.ts)
  *      - joining the queue of a lock does not read it
+ *      - the lists of tokens, users, roles and quotas are kept in pages (kv/name-lists.ts)
  *
  * Each constant is the level from which its comment holds.
  * To add a level, list it here, raise `NEWEST_LEVEL`, and name its version in
@@ -129,3 +130,5 @@ export const AUTHORS: Level = 8;
 export const LEASE_TIMERS: Level = 8;
 /** Waiters that have timed out stay in a lock's queue until their turn, or until it is full. */
 export const LAZY_QUEUES: Level = 8;
+/** A new token, user, role or quota rewrites one page of its list, not the whole list. */
+export const PAGED_LISTS: Level = 8;

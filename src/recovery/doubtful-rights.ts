@@ -4,7 +4,7 @@
  * can tell. Where it does not reach back to the damage, every earlier right is in doubt.
  */
 import { isAccessOperation } from '../kv/access/access-codec.ts';
-import { ACCESS_KEY, accessIn, decodeToken, tokenKey } from '../kv/access/access-records.ts';
+import { ACCESS_KEY, decodeToken, switchIn, tokenKey } from '../kv/access/access-records.ts';
 import { accessSteps } from '../kv/access/apply-access.ts';
 import { ratesOf } from '../kv/access/rates.ts';
 import { decodeRole, decodeUser, roleKey, userKey } from '../kv/access/user-records.ts';
@@ -61,10 +61,10 @@ export function doubtfulRights(
   const mayBeOn =
     salvaged.loss.keys.has(ACCESS_KEY) ||
     isSwitchLost(found) ||
-    accessIn(logged).isOn === true ||
+    switchIn(logged) === true ||
     isMarkedGuarded(directory.root) ||
     (lastSign !== undefined && lastSign.revision < blindUpTo);
-  return { records, mayBeOn: mayBeOn && accessIn(found).isOn !== true };
+  return { records, mayBeOn: mayBeOn && switchIn(found) !== true };
 }
 
 /** Call it after the log is replayed, whose writes need these rights. Repair the state afterwards. */

@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { readAccess } from '../../src/kv/access/access-records.ts';
 import { leaseKey } from '../../src/kv/leases/lease-records.ts';
+import { pageKey, ROLE_LIST, TOKEN_LIST, USER_LIST } from '../../src/kv/name-lists.ts';
 import { RECORD_KINDS } from '../../src/kv/soundness/record-kinds.ts';
 import { systemKey } from '../../src/kv/system-records.ts';
 import { currentKey } from '../../src/storage/legacy-store/state-records.ts';
@@ -40,6 +41,7 @@ test.each([
   [systemKey('ubob'), 'header', 'revoked or narrowed the user "bob": dropped it', 4],
   [systemKey('tslowed'), 'header', 'revoked or narrowed the token "slowed": dropped it', 3],
   [systemKey('usam'), 'header', 'revoked or narrowed the user "sam": dropped it', 4],
+  [pageKey(TOKEN_LIST, 'kept'), 'content', 'the list of tokens is wrong: rebuilt it', 4],
   [systemKey('tkept'), 'content', "refused 1 of the log's writes", 3],
 ] as const)(
   'damage to %j in its %s is reported, and costs no other token',
@@ -51,6 +53,21 @@ test.each([
     });
   },
 );
+
+describe.each([
+  ['token', pageKey(TOKEN_LIST, 'revoked')],
+  ['user', pageKey(USER_LIST, 'eve')],
+  ['role', pageKey(ROLE_LIST, 'gone')],
+])('a deleted %s stays deleted if its page and its deletion are both lost', (_, page) => {
+  test.each([true, false])('with a log: %s', async (hasLog) => {
+    const before = await original(1);
+    await recovered(damagedCopy(before, page, 'header and sector', hasLog), (engine) => {
+      expect(rightsIn(before.access)).toEqual(
+        expect.arrayContaining([...rightsIn(readAccess(engine))]),
+      );
+    });
+  });
+});
 
 test('without a log, rights are dropped only if the damage may hide a change of them', async () => {
   const before = await original(1);

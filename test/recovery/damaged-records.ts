@@ -118,6 +118,7 @@ const DAMAGE = {
     offset + length - 1,
     offset + length + SECTOR_BYTES,
   ],
+  'header and sector': ({ offset }: StoredRecord) => [offset, offset + SECTOR_BYTES],
 };
 
 export function damagedCopy(

@@ -5,9 +5,9 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { ratesOf } from '../../kv/access/rates.ts';
 import { ADMIN, ADMIN_RULES, isTokenName } from '../../kv/access/rules.ts';
-import { hasExpired } from '../../kv/access/token-secrets.ts';
+import { hasExpired, type Secret } from '../../kv/access/token-secrets.ts';
 import { keyFromText } from '../../kv/key.ts';
-import { rulesOfUser, USER_MARK } from '../../kv/access/users.ts';
+import { rulesOfUser, type User, USER_MARK } from '../../kv/access/users.ts';
 import type { Access } from '../../host/access.ts';
 import type { ReplicaApi } from '../../host/api.ts';
 import type { Clock } from '../../runtime/clock.ts';
@@ -30,17 +30,6 @@ export interface AccessOptions {
   readonly hostNames?: readonly string[] | undefined;
 }
 
-/** Lookup tables for tokens and users, rebuilt after each access change. */
-interface Index {
-  readonly tokens: Access['tokens'];
-  /** All tokens by name, plus the users that have been looked up so far. */
-  readonly byName: Map<string, KnownToken>;
-  /** Tokens as seen through their replaced secrets, by the hash of that secret. */
-  readonly replaced: ReadonlyMap<string, KnownToken>;
-  /** User names, by the hash of the user's token. */
-  readonly users: ReadonlyMap<string, string>;
-}
-
 export class AccessControl {
   readonly expiring: ExpiringTokens;
   readonly #names: OwnNames;
@@ -54,7 +43,9 @@ export class AccessControl {
   readonly #ofJwts = new WeakMap<SentJwt, { stored: KnownToken; token: KnownToken }>();
   /** Counts the reviews that have checked the open requests. */
   #reviews = 0;
-  #index: Index | undefined;
+  /** Tokens as seen through a replaced secret, and users as tokens. They stay the same objects too. */
+  readonly #ofSecrets = new WeakMap<Secret, KnownToken>();
+  readonly #ofUsers = new WeakMap<User, { roles: Access['roles']; token: KnownToken }>();
 
   constructor({ adminToken, clock, hostNames, jwts, replica }: AccessOptions) {
     this.#jwts = jwts;
@@ -86,12 +77,12 @@ export class AccessControl {
     return this.#known.knowsTokens;
   }
 
-  /** Calls `changed` whenever this replica applies an access change, or a secret or JWT ends. */
+  /** Calls `changed` whenever a caller may have lost a right, also as a secret or JWT ends. */
   onChange(changed: () => void): void {
     this.#listeners.push(changed);
-    this.#known.onChange(() => {
-      for (const rates of [this.#rates, this.#byteRates]) rates.keep((name) => this.#exists(name));
-      changed();
+    this.#known.onChange(({ onlyAdds, removed }) => {
+      for (const rates of [this.#rates, this.#byteRates]) rates.forget(removed);
+      if (!onlyAdds) changed();
     });
   }
 
@@ -183,7 +174,7 @@ export class AccessControl {
     if (token === this.#admin) return token;
     const now = this.#named(token.name);
     const isNewest = now?.issuedRevision === token.issuedRevision;
-    return isNewest ? now : this.#indexed.replaced.get(token.hash);
+    return isNewest ? now : this.#withReplaced(token.hash);
   }
 
   #unlessExpired(token: KnownToken | undefined): KnownToken | undefined {
@@ -198,8 +189,8 @@ export class AccessControl {
       return admin;
     }
     // The lookup's timing depends only on the hash, which does not help to guess a token.
-    const token = this.#known.tokens.get(hash) ?? this.#indexed.replaced.get(hash);
-    const user = token === undefined ? this.#indexed.users.get(hash) : undefined;
+    const token = this.#known.tokens.get(hash) ?? this.#withReplaced(hash);
+    const user = token === undefined ? this.#known.signIns.get(hash)?.name : undefined;
     return user === undefined ? token : this.#named(USER_MARK + user);
   }
 
@@ -212,42 +203,31 @@ export class AccessControl {
     return verdict.type === 'accepted' ? this.#named(verdict.token) : undefined;
   }
 
-  get #indexed(): Index {
-    const { tokens, users } = this.#known;
-    if (this.#index?.tokens === tokens) return this.#index;
-    const hashes = [...users].flatMap(([name, { password }]) =>
-      password === undefined ? [] : [[password.hash, name] as const],
-    );
-    const byName = new Map(Array.from(tokens.values(), (token) => [token.name, token]));
-    const replaced = new Map<string, KnownToken>();
-    for (const token of tokens.values()) {
-      for (const old of token.replaced ?? [])
-        replaced.set(old.hash, { isReplaced: true, ...token, ...old });
-    }
-    this.#index = { tokens, byName, replaced, users: new Map(hashes) };
-    return this.#index;
-  }
-
-  #exists(name: string): boolean {
-    if (name.startsWith(USER_MARK)) return this.#known.users.has(name.slice(USER_MARK.length));
-    return this.#indexed.byName.has(name);
+  #withReplaced(hash: string): KnownToken | undefined {
+    const token = this.#known.replaced.get(hash);
+    const old = token?.replaced?.findLast((secret) => secret.hash === hash);
+    if (token === undefined || old === undefined) return undefined;
+    const known = this.#ofSecrets.get(old) ?? { isReplaced: true, ...token, ...old };
+    this.#ofSecrets.set(old, known);
+    return known;
   }
 
   #named(name: string): KnownToken | undefined {
-    const { byName } = this.#indexed;
-    const known = byName.get(name);
-    if (known !== undefined || !name.startsWith(USER_MARK)) return known;
-    const user = this.#known.users.get(name.slice(USER_MARK.length));
+    const { named, roles, users } = this.#known;
+    if (!name.startsWith(USER_MARK)) return named.get(name);
+    const user = users.get(name.slice(USER_MARK.length));
     if (user === undefined) return undefined;
+    const known = this.#ofUsers.get(user);
+    if (known?.roles === roles) return known.token;
     const { issuedRevision, password } = user;
     const token = {
       name,
       hash: password?.hash ?? '',
       issuedRevision,
-      rules: rulesOfUser(user, this.#known.roles),
+      rules: rulesOfUser(user, roles),
       ...ratesOf(user),
     };
-    byName.set(name, token);
+    this.#ofUsers.set(user, { roles, token });
     return token;
   }
 }

@@ -51,8 +51,8 @@ export class RateLimits {
   }
 
   /** Forgets the tokens and users that no longer exist. */
-  keep(exists: (name: string) => boolean): void {
-    for (const name of this.#allowances.keys()) if (!exists(name)) this.#allowances.delete(name);
+  forget(names: readonly string[]): void {
+    for (const name of names) this.#allowances.delete(name);
   }
 
   #allowanceOf(name: string, rate: number): Allowance {

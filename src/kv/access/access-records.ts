@@ -1,7 +1,7 @@
 /**
  * The records that the store keeps about access control, under system keys (system-records.ts):
  *
- *   'a'        whether access control is on, and the names of all tokens
+ *   'a'        whether access control is on, and the list of tokens (name-lists.ts)
  *   't' name   a token. Its expiry, replaced secrets and extras come last, and only if it has any
  *
  * Every replica also keeps all of it in memory, because it is needed for each request and for each
@@ -9,8 +9,11 @@
  */
 import type { View, Write } from '../apply-context.ts';
 import { ByteReader, type ByteSink, written } from '../bytes.ts';
+import type { Item } from '../item.ts';
 import type { Key } from '../key.ts';
+import { ACCESS_HEAD, encodeHead, headIn, namesIn, TOKEN_LIST } from '../name-lists.ts';
 import type { Pausable } from '../pausable.ts';
+import { SharedMap } from '../shared-map.ts';
 import { systemKey } from '../system-records.ts';
 import { readRules, writeRules } from './access-codec.ts';
 import { readRate, writeRate } from './rates.ts';
@@ -31,29 +34,20 @@ export interface AccessState extends Users {
   /** Whether access control is on; `undefined` until `accessBegin` or an admin first sets it. */
   readonly isOn: boolean | undefined;
   /** All tokens, keyed by name. */
-  readonly tokens: ReadonlyMap<string, IssuedToken>;
+  readonly tokens: SharedMap<IssuedToken>;
 }
-
-interface AccessRecord {
-  readonly isOn: boolean | undefined;
-  readonly names: readonly string[];
-}
-
-/** Updates to access control records, as key-value pairs. An `undefined` value is a delete. */
-export type Values = readonly (readonly [Key, Uint8Array | undefined])[];
 
 type StoredToken = Omit<IssuedToken, 'name' | 'createdRevision'>;
 
 export const NO_ACCESS_CONTROL: AccessState = {
   isOn: undefined,
-  tokens: new Map(),
-  users: new Map(),
-  roles: new Map(),
+  tokens: new SharedMap(),
+  users: new SharedMap(),
+  roles: new SharedMap(),
 };
 
-export const ACCESS_KEY: Key = systemKey('a');
+export const ACCESS_KEY: Key = ACCESS_HEAD.key;
 const TOKENS = systemKey('t');
-const MAX_NAME_BYTES = 64;
 /** The states of the access control switch. The index is the byte stored on disk. */
 const SWITCH = [undefined, false, true] as const;
 
@@ -63,54 +57,36 @@ export function tokenKey(name: string): Key {
 
 /** Loads the whole access control state from the store. Storage errors propagate. */
 export function readAccess(store: Pick<View, 'item'>): AccessState {
-  const { isOn, names } = accessIn(store);
-  const tokens = new Map<string, IssuedToken>();
-  for (const name of names) {
-    const item = store.item(tokenKey(name));
-    // Treat a token whose record was lost on disk as invalid. The disk scrub will detect the loss.
-    if (item === undefined) continue;
-    tokens.set(name, { ...decodeToken(item.value), name, createdRevision: item.createRevision });
-  }
-  return { isOn, tokens, ...readUsers(store) };
+  // Treat a token whose record was lost on disk as invalid. The disk scrub will detect the loss.
+  const tokens = NO_ACCESS_CONTROL.tokens.with(
+    namesIn(store, TOKEN_LIST).map((name) => tokenEntry(name, store.item(tokenKey(name)))),
+  );
+  return { isOn: switchIn(store), tokens, ...readUsers(store) };
 }
 
 /** Returns the in-memory access control state with an operation's writes applied. */
 export function* accessAfter(before: AccessState, writes: readonly Write[]): Pausable<AccessState> {
-  let { isOn } = before;
-  const tokens = new Map(before.tokens);
-  for (const { item, key } of writes) {
-    if (key === ACCESS_KEY && item !== undefined) ({ isOn } = decodeAccess(item.value));
-    if (!key.startsWith(TOKENS)) continue;
-    const name = key.slice(TOKENS.length);
-    if (item === undefined) tokens.delete(name);
-    else
-      tokens.set(name, { ...decodeToken(item.value), name, createdRevision: item.createRevision });
-  }
+  const head = writes.find(({ key }) => key === ACCESS_KEY)?.item;
+  const isOn = head === undefined ? before.isOn : switchIn({ item: () => head });
+  const tokens = before.tokens.with(
+    writes
+      .filter(({ key }) => key.startsWith(TOKENS))
+      .map(({ item, key }) => tokenEntry(key.slice(TOKENS.length), item)),
+  );
   return { isOn, tokens, ...(yield* usersAfter(before, writes)) };
 }
 
-export function accessIn(store: Pick<View, 'item'>): AccessRecord {
-  const item = store.item(ACCESS_KEY);
-  return item === undefined ? { isOn: undefined, names: [] } : decodeAccess(item.value);
+function tokenEntry(name: string, item: Item | undefined): [string, IssuedToken | undefined] {
+  return [name, item && { name, createdRevision: item.createRevision, ...decodeToken(item.value) }];
 }
 
-export function encodeAccess({ isOn, names }: AccessRecord): Uint8Array {
-  return written((sink) => {
-    sink.writeByte(SWITCH.indexOf(isOn));
-    sink.writeCount(names.length);
-    for (const name of names) sink.writeString(name);
-  });
+export function switchIn(store: Pick<View, 'item'>): AccessState['isOn'] {
+  return SWITCH[headIn(store, ACCESS_HEAD).byte];
 }
 
-function decodeAccess(bytes: Uint8Array): AccessRecord {
-  const reader = new ByteReader(bytes, 'access control');
-  const isOn = SWITCH[reader.readByte()];
-  const names: string[] = [];
-  for (let left = reader.readCount(); left > 0; left -= 1) {
-    names.push(reader.readString(MAX_NAME_BYTES));
-  }
-  reader.finish();
-  return { isOn, names };
+/** The record under `ACCESS_KEY`, with access control turned on or off. */
+export function switched(store: Pick<View, 'item'>, isOn: boolean): Uint8Array {
+  return encodeHead(ACCESS_HEAD, { ...headIn(store, ACCESS_HEAD), byte: SWITCH.indexOf(isOn) });
 }
 
 export function encodeToken(token: StoredToken): Uint8Array {

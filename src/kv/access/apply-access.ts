@@ -1,6 +1,7 @@
 /** Applies operations on access control to a view of the store. */
 import type { AccessAnswer } from '../answer.ts';
 import type { Applied, ApplyContext, Applying, View, Write } from '../apply-context.ts';
+import { changeList, countIn, TOKEN_LIST, type Values } from '../name-lists.ts';
 import type { Pausable } from '../pausable.ts';
 import { systemItem } from '../system-records.ts';
 import { unreachable } from '../unreachable.ts';
@@ -8,19 +9,18 @@ import { loaded } from '../used-values.ts';
 import { type AccessOperation, MAX_TOKENS, type TokenCreate } from './access-operations.ts';
 import {
   ACCESS_KEY,
-  accessIn,
   decodeToken,
-  encodeAccess,
   encodeToken,
+  switched,
+  switchIn,
   tokenKey,
-  type Values,
 } from './access-records.ts';
 import { changeUsers } from './apply-users.ts';
 import { ratesOf } from './rates.ts';
 import { expiryAfter, longestExpired, renewedSecrets } from './token-secrets.ts';
 
 type Items = Pick<View, 'item'>;
-type Context = Pick<ApplyContext, 'revision' | 'timeMs' | 'tokens'>;
+type Context = Pick<ApplyContext, 'revision' | 'timeMs' | 'tokens' | 'hasPages'>;
 
 const NOTHING: Values = [];
 
@@ -32,12 +32,12 @@ export function* accessSteps(
   const { revision } = context;
   const next = revision + 1;
   if (operation.type === 'usersChange') {
-    const outcome = yield* changeUsers(view, operation.change, next);
+    const outcome = yield* changeUsers(view, operation.change, next, context.hasPages);
     if (typeof outcome !== 'string') return yield* done(view, outcome, revision);
     return { writes: [], answer: { type: 'usersRefused', reason: outcome, revision } };
   }
   yield* loaded(view, 'name' in operation ? [ACCESS_KEY, tokenKey(operation.name)] : [ACCESS_KEY]);
-  const values = change(view, operation, next, context);
+  const values = yield* change(view, operation, next, context);
   if (typeof values === 'string') return { writes: [], answer: { type: values, revision } };
   return yield* done(view, values, revision);
 }
@@ -56,32 +56,33 @@ function* done(view: Items, values: Values, revision: number): Pausable<Applied>
 }
 
 /** Returns the record updates for an access control operation, or the reason it is refused. */
-function change(
+function* change(
   view: Items,
   operation: Exclude<AccessOperation, { readonly type: 'usersChange' }>,
   next: number,
-  { timeMs, tokens }: Context,
-): Values | AccessAnswer['type'] {
-  const { isOn, names } = accessIn(view);
-  if (operation.type === 'accessBegin') {
-    return isOn === undefined ? [[ACCESS_KEY, encodeAccess({ isOn: true, names })]] : NOTHING;
-  }
+  { hasPages, timeMs, tokens }: Context,
+): Applying<Values | AccessAnswer['type']> {
+  if (operation.type === 'accessBegin')
+    return switchIn(view) === undefined ? [[ACCESS_KEY, switched(view, true)]] : NOTHING;
   if (operation.type === 'accessSwitch') {
     // Turning access control off before it was ever set is a no-op. Anyone may send that request,
     // so it must not prevent `accessBegin` from turning access control on.
-    const isSame = (isOn ?? false) === operation.isOn;
-    return isSame ? NOTHING : [[ACCESS_KEY, encodeAccess({ isOn: operation.isOn, names })]];
+    const isSame = (switchIn(view) ?? false) === operation.isOn;
+    return isSame ? NOTHING : [[ACCESS_KEY, switched(view, operation.isOn)]];
   }
   const key = tokenKey(operation.name);
   const item = view.item(key);
   if (operation.type === 'tokenCreate') {
     if (item !== undefined) return declareAgain(item.value, operation, next, timeMs);
-    const isFull = names.length >= MAX_TOKENS;
+    const isFull = countIn(view, TOKEN_LIST) >= MAX_TOKENS;
     const evicted = isFull && tokens !== undefined ? longestExpired(tokens, timeMs) : undefined;
     if (isFull && evicted === undefined) return 'tooManyTokens';
-    const kept = names.filter((name) => name !== evicted);
     return [
-      [ACCESS_KEY, encodeAccess({ isOn, names: [...kept, operation.name] })],
+      ...(yield* changeList(view, TOKEN_LIST, {
+        added: operation.name,
+        removed: evicted,
+        hasPages,
+      })),
       ...(evicted === undefined ? NOTHING : [[tokenKey(evicted), undefined] as const]),
       [key, encodeToken(issued(operation, next, timeMs))],
     ];
@@ -96,11 +97,8 @@ function change(
       return [[key, encodeToken({ ...token, ...secrets })]];
     }
     case 'tokenDelete': {
-      const others = names.filter((name) => name !== operation.name);
-      return [
-        [ACCESS_KEY, encodeAccess({ isOn, names: others })],
-        [key, undefined],
-      ];
+      const list = yield* changeList(view, TOKEN_LIST, { removed: operation.name, hasPages });
+      return [...list, [key, undefined]];
     }
     default:
       return unreachable(operation);

@@ -1,24 +1,28 @@
 /** Computes the writes for a change to users or roles, or refuses it. Outcomes match etcd's. */
 import type { Applying, View } from '../apply-context.ts';
+import {
+  changeList,
+  countIn,
+  decodeName,
+  encodedNames,
+  ROLE_LIST,
+  USER_LIST,
+  USERS_HEAD,
+  type Values,
+} from '../name-lists.ts';
 import { KEY_BYTES } from '../pausable.ts';
 import { unreachable } from '../unreachable.ts';
 import { loaded } from '../used-values.ts';
-import { ACCESS_KEY, accessIn, encodeAccess, type Values } from './access-records.ts';
+import { ACCESS_KEY, switched, switchIn } from './access-records.ts';
 import { ratesOf } from './rates.ts';
 import {
   changeRole,
-  decodeName,
-  DIRECTORY_KEY,
-  directoryIn,
-  encodeDirectory,
-  encodeName,
   encodeRole,
   encodeUser,
   roleAround,
   roleKey,
   userIn,
   userKey,
-  withoutName,
 } from './user-records.ts';
 import {
   MAX_PERMISSIONS,
@@ -35,22 +39,28 @@ type Outcome = Values | UsersRefusal;
 type OfUser = Extract<UsersChange, { readonly user: string }>;
 
 /** Computes the record updates for a user or role change. `next` is the new revision. */
-export function* changeUsers(view: View, change: UsersChange, next: number): Applying<Outcome> {
+export function* changeUsers(
+  view: View,
+  change: UsersChange,
+  next: number,
+  hasPages = false,
+): Applying<Outcome> {
   const user = userKey('user' in change ? change.user : ROOT);
   yield* loaded(view, [
     ACCESS_KEY,
-    DIRECTORY_KEY,
+    USERS_HEAD.key,
     user,
     ...('role' in change ? [roleKey(change.role)] : []),
   ]);
-  if (removesRoot(change) && accessIn(view).isOn === true) return 'rootNeeded';
+  if (removesRoot(change) && switchIn(view) === true) return 'rootNeeded';
   if (change.type === 'enable') return enable(view);
-  if ('user' in change) return changeUser(view, change, next);
+  if ('user' in change) return yield* changeUser(view, change, next, hasPages);
   const name = change.role;
   const role = view.item(roleKey(name));
-  if (change.type === 'roleAdd') return role === undefined ? addRole(view, name) : 'roleExists';
+  if (change.type === 'roleAdd')
+    return role === undefined ? yield* addRole(view, name, hasPages) : 'roleExists';
   if (role === undefined) return 'roleAbsent';
-  if (!('permission' in change)) return yield* deleteRole(view, name);
+  if (!('permission' in change)) return yield* deleteRole(view, name, hasPages);
   const around = yield* roleAround(role.value, change.permission);
   const isGrant = change.type === 'roleGrant';
   if (!isGrant && around.grantedAt === undefined) return 'permissionNotGranted';
@@ -65,27 +75,27 @@ function removesRoot(change: UsersChange): boolean {
 }
 
 function enable(view: View): Outcome {
-  const { isOn, names } = accessIn(view);
-  if (isOn === true) return [];
+  if (switchIn(view) === true) return [];
   const root = userIn(view, ROOT);
   if (root === undefined) return 'rootAbsent';
   if (!root.roles.includes(ROOT)) return 'rootWithoutRole';
-  return [[ACCESS_KEY, encodeAccess({ isOn: true, names })]];
+  return [[ACCESS_KEY, switched(view, true)]];
 }
 
-function changeUser(view: View, change: OfUser, next: number): Outcome {
+function* changeUser(
+  view: View,
+  change: OfUser,
+  next: number,
+  hasPages: boolean,
+): Applying<Outcome> {
   const name = change.user;
   const user = userIn(view, name);
   const put = (after: User): Values => [[userKey(name), encodeUser(after)]];
   if (change.type === 'userAdd') {
     if (user !== undefined) return 'userExists';
-    const { roles, users } = directoryIn(view);
-    if (users.length >= MAX_USERS) return 'tooMany';
+    if (countIn(view, USER_LIST) >= MAX_USERS) return 'tooMany';
     const added = put({ password: change.password, issuedRevision: next, roles: [] });
-    return [
-      [DIRECTORY_KEY, encodeDirectory({ roles, users: [...users, encodeName(name)] })],
-      ...added,
-    ];
+    return [...(yield* changeList(view, USER_LIST, { added: name, hasPages })), ...added];
   }
   if (user === undefined) return 'userAbsent';
   switch (change.type) {
@@ -94,11 +104,8 @@ function changeUser(view: View, change: OfUser, next: number): Outcome {
     case 'userRates':
       return put({ ...user, ...ratesOf(change) });
     case 'userDelete': {
-      const { roles, users } = directoryIn(view);
-      return [
-        [DIRECTORY_KEY, encodeDirectory({ roles, users: withoutName(users, name) })],
-        [userKey(name), undefined],
-      ];
+      const list = yield* changeList(view, USER_LIST, { removed: name, hasPages });
+      return [...list, [userKey(name), undefined]];
     }
     case 'userGrant':
       if (change.role !== ROOT && view.item(roleKey(change.role)) === undefined)
@@ -114,24 +121,20 @@ function changeUser(view: View, change: OfUser, next: number): Outcome {
   }
 }
 
-function addRole(view: View, name: string): Outcome {
-  const { roles, users } = directoryIn(view);
-  if (roles.length >= MAX_ROLES) return 'tooMany';
-  return [
-    [DIRECTORY_KEY, encodeDirectory({ roles: [...roles, encodeName(name)], users })],
-    [roleKey(name), encodeRole([])],
-  ];
+function* addRole(view: View, name: string, hasPages: boolean): Applying<Outcome> {
+  if (countIn(view, ROLE_LIST) >= MAX_ROLES) return 'tooMany';
+  const list = yield* changeList(view, ROLE_LIST, { added: name, hasPages });
+  return [...list, [roleKey(name), encodeRole([])]];
 }
 
 /** Deletes a role and revokes it from its users, so that reusing the name grants them nothing. */
-function* deleteRole(view: View, role: string): Applying<Outcome> {
-  const { roles, users } = directoryIn(view);
+function* deleteRole(view: View, role: string, hasPages: boolean): Applying<Outcome> {
   const values: Values[number][] = [
-    [DIRECTORY_KEY, encodeDirectory({ roles: withoutName(roles, role), users })],
+    ...(yield* changeList(view, ROLE_LIST, { removed: role, hasPages })),
     [roleKey(role), undefined],
   ];
-  for (const encoded of users) {
-    const name = decodeName(encoded);
+  for (const encoded of yield* encodedNames(view, USER_LIST)) {
+    const name = decodeName(USERS_HEAD, encoded);
     yield* loaded(view, [userKey(name)]);
     const user = userIn(view, name);
     if (user?.roles.includes(role) === true) {

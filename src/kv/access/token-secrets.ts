@@ -4,6 +4,7 @@
  * state until a new one needs its place: its refusals can say why, and it can be renewed. Needs
  * cluster level 6.
  */
+import type { Part, SharedMap } from '../shared-map.ts';
 import type { TokenRenew } from './access-operations.ts';
 
 export interface Expiry {
@@ -26,6 +27,21 @@ export interface Secrets extends Secret {
   /** Newest first. Each has an expiry. */
   readonly replaced?: readonly Secret[] | undefined;
 }
+
+interface TokenEnd {
+  readonly name: string;
+  /** When its last secret expires. */
+  readonly endMs: number;
+}
+
+interface Ends {
+  readonly first: TokenEnd;
+  /** When each secret expires, ascending. */
+  readonly secretsMs: readonly number[];
+}
+
+/** Cached for each part of the map of tokens, so that a change looks only at its own part. */
+const ENDS = new WeakMap<Part<Secrets>, Ends>();
 
 /** More than one, so that repeating a renewal whose response was lost spares the secret in use. */
 export const MAX_REPLACED_SECRETS = 4;
@@ -56,30 +72,34 @@ export function renewedSecrets(
 }
 
 /** The first cluster time after `timeMs` at which a secret expires; `Infinity` if none will. */
-export function nextExpiryMs(tokens: Iterable<Secrets>, timeMs: number): number {
-  let nextMs = Infinity;
-  for (const token of tokens) {
-    for (const { expiry } of secretsOf(token)) {
-      if (expiry !== undefined && expiry.untilMs > timeMs)
-        nextMs = Math.min(nextMs, expiry.untilMs);
-    }
-  }
-  return nextMs;
+export function nextExpiryMs(tokens: SharedMap<Secrets>, timeMs: number): number {
+  const nextOf = (part: Part<Secrets>) => endsOf(part).secretsMs.find((ms) => ms > timeMs);
+  return Math.min(...tokens.parts.map((part) => nextOf(part) ?? Infinity));
 }
 
 /** The token whose last secret expired first, if any has. Ties go by name, alike on all replicas. */
-export function longestExpired(
-  tokens: ReadonlyMap<string, Secrets>,
-  timeMs: number,
-): string | undefined {
-  let found: string | undefined;
-  let foundMs = Infinity;
-  for (const [name, token] of tokens) {
-    const endMs = Math.max(...secretsOf(token).map(({ expiry }) => expiry?.untilMs ?? Infinity));
-    if (endMs < foundMs || (endMs === foundMs && name < (found ?? '')))
-      [found, foundMs] = [name, endMs];
+export function longestExpired(tokens: SharedMap<Secrets>, timeMs: number): string | undefined {
+  const { endMs, name } = tokens.parts.map((part) => endsOf(part).first).reduce(earlier);
+  return endMs <= timeMs ? name : undefined;
+}
+
+function endsOf(part: Part<Secrets>): Ends {
+  const known = ENDS.get(part);
+  if (known !== undefined) return known;
+  const secretsMs: number[] = [];
+  let first: TokenEnd = { name: '', endMs: Infinity };
+  for (const [name, token] of part) {
+    const own = secretsOf(token).map(({ expiry }) => expiry?.untilMs ?? Infinity);
+    secretsMs.push(...own.filter((ms) => ms < Infinity));
+    first = earlier(first, { name, endMs: Math.max(...own) });
   }
-  return foundMs <= timeMs ? found : undefined;
+  const ends = { first, secretsMs: secretsMs.toSorted((a, b) => a - b) };
+  ENDS.set(part, ends);
+  return ends;
+}
+
+function earlier(a: TokenEnd, b: TokenEnd): TokenEnd {
+  return b.endMs < a.endMs || (b.endMs === a.endMs && b.name < a.name) ? b : a;
 }
 
 function secretsOf(token: Secrets): readonly Secret[] {

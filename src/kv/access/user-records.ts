@@ -1,7 +1,7 @@
 /**
  * The records that the store keeps about users and roles, under system keys (system-records.ts):
  *
- *   'U'        the names of all users, and those of all roles
+ *   'U'        the list of users, and that of roles (name-lists.ts)
  *   'u' name   a user: the revision of its password, the password, the names of its roles, [its rates]
  *   'r' name   a role: its permissions
  *
@@ -10,7 +10,9 @@
 import type { View, Write } from '../apply-context.ts';
 import { ByteReader, type ByteSink, compareBytes, written } from '../bytes.ts';
 import type { Key } from '../key.ts';
+import { namesIn, ROLE_LIST, USER_LIST } from '../name-lists.ts';
 import type { Pausable } from '../pausable.ts';
+import { SharedMap } from '../shared-map.ts';
 import { systemKey } from '../system-records.ts';
 import { readRates, writeRates } from './rates.ts';
 import {
@@ -23,17 +25,6 @@ import {
   writePermission,
 } from './users-codec.ts';
 import type { Permission, Role, User, Users } from './users.ts';
-
-/**
- * The names of all users and roles, left in their length-prefixed encoding. They can total 2 MB, so
- * decoding them would be most of the cost of adding a user.
- */
-export interface Directory {
-  readonly users: readonly EncodedName[];
-  readonly roles: readonly EncodedName[];
-}
-
-type EncodedName = Uint8Array;
 
 /**
  * A partly decoded role, prepared for granting or revoking one permission. The other permissions
@@ -51,7 +42,6 @@ export interface RoleAround {
 
 type Items = Pick<View, 'item'>;
 
-export const DIRECTORY_KEY: Key = systemKey('U');
 const USERS = systemKey('u');
 const ROLES = systemKey('r');
 
@@ -64,35 +54,6 @@ export function userKey(name: string): Key {
 
 export function roleKey(name: string): Key {
   return ROLES + name;
-}
-
-export function directoryIn(store: Items): Directory {
-  const item = store.item(DIRECTORY_KEY);
-  if (item === undefined) return { users: [], roles: [] };
-  const { value } = item;
-  const readEncoded = (reader: ByteReader): EncodedName => {
-    const from = value.length - reader.remaining;
-    reader.readBytes(reader.readCount());
-    return value.subarray(from, value.length - reader.remaining);
-  };
-  return decoded(value, 'users and roles', (reader) => ({
-    users: readList(reader, readEncoded),
-    roles: readList(reader, readEncoded),
-  }));
-}
-
-export function encodeName(name: string): EncodedName {
-  return written((sink) => writeName(sink, name));
-}
-
-export function decodeName(name: EncodedName): string {
-  return decoded(name, 'users and roles', readName);
-}
-
-export function withoutName(names: readonly EncodedName[], name: string): readonly EncodedName[] {
-  const encoded = encodeName(name);
-  const at = names.findIndex((other) => compareBytes(other, encoded) === 0);
-  return at < 0 ? names : names.toSpliced(at, 1);
 }
 
 export function userIn(store: Items, name: string): User | undefined {
@@ -140,18 +101,9 @@ export function changeRole(role: RoleAround, isGranted: boolean): Uint8Array {
 
 /** Loads all users and roles. A record lost on disk grants nothing; the scrub will detect it. */
 export function readUsers(store: Items): Users {
-  const { roles, users } = directoryIn(store);
-  const found = <Value>(
-    names: readonly EncodedName[],
-    find: (store: Items, name: string) => Value | undefined,
-  ) =>
-    new Map(
-      names.map(decodeName).flatMap((name) => {
-        const value = find(store, name);
-        return value === undefined ? [] : [[name, value] as const];
-      }),
-    );
-  return { users: found(users, userIn), roles: found(roles, roleIn) };
+  const users = namesIn(store, USER_LIST).map((name) => [name, userIn(store, name)] as const);
+  const roles = namesIn(store, ROLE_LIST).map((name) => [name, roleIn(store, name)] as const);
+  return { users: new SharedMap<User>().with(users), roles: new SharedMap<Role>().with(roles) };
 }
 
 export function* usersAfter(before: Users, writes: readonly Write[]): Pausable<Users> {
@@ -162,27 +114,19 @@ export function* usersAfter(before: Users, writes: readonly Write[]): Pausable<U
 }
 
 function* changed<Value>(
-  before: ReadonlyMap<string, Value>,
+  before: SharedMap<Value>,
   writes: readonly Write[],
   prefix: Key,
   decode: (bytes: Uint8Array, before: Value | undefined) => Value,
-): Pausable<ReadonlyMap<string, Value>> {
-  const own = writes.filter(({ key }) => key.startsWith(prefix));
-  if (own.length === 0) return before;
-  const after = new Map(before);
-  for (const { item, key } of own) {
+): Pausable<SharedMap<Value>> {
+  const entries: [string, Value | undefined][] = [];
+  for (const { item, key } of writes) {
+    if (!key.startsWith(prefix)) continue;
     const name = key.slice(prefix.length);
-    if (item === undefined) after.delete(name);
-    else after.set(name, decode(item.value, after.get(name)));
+    entries.push([name, item && decode(item.value, before.get(name))]);
     yield item?.value.length ?? 0;
   }
-  return after;
-}
-
-export function encodeDirectory({ roles, users }: Directory): Uint8Array {
-  return written((sink) => {
-    for (const names of [users, roles]) writeList(sink, names, (_, name) => sink.writeBytes(name));
-  });
+  return before.with(entries);
 }
 
 export function encodeUser({ issuedRevision, password, roles, ...rates }: User): Uint8Array {

@@ -5,6 +5,7 @@
  */
 import { keyAfter, type KeyRange, prefixEnd } from '../key-range.ts';
 import type { Key } from '../key.ts';
+import type { SharedMap } from '../shared-map.ts';
 import type { Rates } from './rates.ts';
 import { ADMIN_RULES, type Rule, type Rules } from './rules.ts';
 
@@ -38,8 +39,8 @@ export type Role = readonly Permission[];
 
 /** All users and roles, each keyed by name. */
 export interface Users {
-  readonly users: ReadonlyMap<string, User>;
-  readonly roles: ReadonlyMap<string, Role>;
+  readonly users: SharedMap<User>;
+  readonly roles: SharedMap<Role>;
 }
 
 export type UsersChange =

@@ -10,14 +10,17 @@ import {
   type Applying,
   scanned,
   type View,
+  type Write,
 } from '../apply-context.ts';
 import { type Item, valueLength } from '../item.ts';
 import { keyAfter, rangeOfPrefix } from '../key-range.ts';
 import type { Key } from '../key.ts';
+import { changeList, type ListChange, QUOTA_LIST, QUOTAS_HEAD } from '../name-lists.ts';
 import type { Pausable } from '../pausable.ts';
 import { expanded } from '../range-deletes/bulk-deletes.ts';
-import { isSystemKey } from '../system-records.ts';
-import { prefixesWrite, quotaKey, quotaWrite } from './quota-records.ts';
+import { isSystemKey, systemItem } from '../system-records.ts';
+import { loaded } from '../used-values.ts';
+import { quotaKey, quotaWrite } from './quota-records.ts';
 import {
   MAX_QUOTAS,
   NO_QUOTAS,
@@ -33,7 +36,7 @@ const PAGE_KEYS = 4096;
 export function* quotaSteps(
   view: View,
   operation: QuotaOperation,
-  { quotas, revision }: ApplyContext,
+  { hasPages, quotas, revision }: ApplyContext,
 ): Applying<Applied> {
   const { prefix } = operation;
   const all = quotas?.current ?? NO_QUOTAS;
@@ -42,11 +45,8 @@ export function* quotaSteps(
   const answer = { type: 'quotaChanged', revision: next } as const;
   if (operation.type === 'quotaDelete') {
     if (before === undefined) return { writes: [], answer: { type: 'quotaAbsent', revision } };
-    const others = [...all.keys()].filter((other) => other !== prefix);
-    const removal = { key: quotaKey(prefix), item: undefined };
-    // The list can be long, so it is encoded in a turn of its own.
-    yield Infinity;
-    return { writes: [removal, prefixesWrite(view, others, next)], answer };
+    const list = yield* listWrites(view, { removed: prefix, hasPages }, next);
+    return { writes: [{ key: quotaKey(prefix), item: undefined }, ...list], answer };
   }
   const { maxKeys } = operation.keeps === 'keys' ? (before ?? {}) : operation;
   const { maxBytes } = operation.keeps === 'bytes' ? (before ?? {}) : operation;
@@ -54,7 +54,19 @@ export function* quotaSteps(
   if (before !== undefined) return { writes: [quotaWrite(view, limits, before, next)], answer };
   if (all.size >= MAX_QUOTAS) return { writes: [], answer: { type: 'tooManyQuotas', revision } };
   const created = quotaWrite(view, limits, yield* countUsage(view, prefix), next);
-  return { writes: [created, prefixesWrite(view, [...all.keys(), prefix], next)], answer };
+  const list = yield* listWrites(view, { added: prefix, hasPages }, next);
+  return { writes: [created, ...list], answer };
+}
+
+function* listWrites(view: View, change: ListChange, revision: number): Applying<readonly Write[]> {
+  yield* loaded(view, [QUOTAS_HEAD.key]);
+  // Without pages the list can be long, so it is encoded in a turn of its own.
+  if (change.hasPages !== true) yield Infinity;
+  const values = yield* changeList(view, QUOTA_LIST, change);
+  return values.map(([key, value]) => ({
+    key,
+    item: value && systemItem(view.item(key), value, revision),
+  }));
 }
 
 /** Counts the keys under a prefix. It needs only the index, and reads no value. */

@@ -1,7 +1,7 @@
 /**
  * The records that the store keeps about quotas, under system keys (system-records.ts):
  *
- *   'P'          the number of quotas, and their prefixes
+ *   'P'          the list of their prefixes (name-lists.ts)
  *   'Q' prefix   [maxKeys]  [maxBytes]  keys  bytes   (a flag before each limit says if it is there)
  *
  * Usage is written in the same revision as the keys that it counts, so every snapshot and backup
@@ -11,6 +11,7 @@ import type { View, Write } from '../apply-context.ts';
 import { ByteReader, type ByteSink, written } from '../bytes.ts';
 import type { Item } from '../item.ts';
 import type { Key } from '../key.ts';
+import { namesIn, QUOTA_LIST } from '../name-lists.ts';
 import { UnsoundStateError } from '../soundness/unsound-state.ts';
 import { systemItem, systemKey } from '../system-records.ts';
 import {
@@ -24,7 +25,6 @@ import {
 
 type Items = Pick<View, 'item'>;
 
-export const PREFIXES_KEY = systemKey('P');
 const QUOTAS = systemKey('Q');
 /** What an operation does; a unit is the limit that it keeps. The index is the code in the log. */
 const VARIANTS = ['quotaDelete', 'quotaSet', 'keys', 'bytes'] as const;
@@ -41,35 +41,12 @@ export function prefixOfQuotaKey(key: Key): Key | undefined {
 /** Loads all quotas from the store. Storage errors propagate. */
 export function readQuotas(store: Items): Quotas {
   const quotas = new Map<Key, Quota>();
-  for (const prefix of prefixesIn(store)) {
+  for (const prefix of namesIn(store, QUOTA_LIST)) {
     const item = store.item(quotaKey(prefix));
     if (item === undefined) throw new UnsoundStateError('a listed quota has no record');
     quotas.set(prefix, decodeQuota(prefix, item));
   }
   return quotas;
-}
-
-export function prefixesIn(store: Items): readonly Key[] {
-  const list = store.item(PREFIXES_KEY);
-  if (list === undefined) return [];
-  const reader = new ByteReader(list.value, 'list of quotas');
-  const prefixes: Key[] = [];
-  for (let left = reader.readCount(); left > 0; left -= 1)
-    prefixes.push(reader.readString(MAX_QUOTA_PREFIX_BYTES));
-  reader.finish();
-  return prefixes;
-}
-
-export function encodePrefixes(prefixes: readonly Key[]): Uint8Array {
-  return written((sink) => {
-    sink.writeCount(prefixes.length);
-    for (const prefix of prefixes.toSorted()) sink.writeString(prefix);
-  });
-}
-
-export function prefixesWrite(view: Items, prefixes: readonly Key[], revision: number): Write {
-  const value = encodePrefixes(prefixes);
-  return { key: PREFIXES_KEY, item: systemItem(view.item(PREFIXES_KEY), value, revision) };
 }
 
 export function quotaWrite(

@@ -9,12 +9,14 @@ export class QuotaTable implements QuotaLookup {
   readonly #published: Map<Key, Quota>;
   readonly #unpublished = new Set<Key>();
   /** The distinct lengths of all prefixes, ascending. A key needs one lookup for each. */
-  #lengths: readonly number[];
+  #lengths: readonly number[] = [];
+  /** How many prefixes have each length. */
+  readonly #counts = new Map<number, number>();
 
   constructor(stored: Quotas) {
     this.#current = new Map(stored);
     this.#published = new Map(stored);
-    this.#lengths = prefixLengths(stored);
+    for (const { length } of stored.keys()) this.#count(length, 1);
   }
 
   get current(): Quotas {
@@ -43,7 +45,7 @@ export class QuotaTable implements QuotaLookup {
     const { size } = this.#current;
     if (item === undefined) this.#current.delete(prefix);
     else this.#current.set(prefix, decodeQuota(prefix, item));
-    if (size !== this.#current.size) this.#lengths = prefixLengths(this.#current);
+    if (size !== this.#current.size) this.#count(prefix.length, this.#current.size - size);
     this.#unpublished.add(prefix);
   }
 
@@ -56,9 +58,12 @@ export class QuotaTable implements QuotaLookup {
       this.#unpublished.delete(prefix);
     }
   }
-}
 
-function prefixLengths(quotas: Quotas): readonly number[] {
-  const lengths = new Set(Array.from(quotas.keys(), ({ length }) => length));
-  return [...lengths].toSorted((a, b) => a - b);
+  #count(length: number, change: number): void {
+    const count = (this.#counts.get(length) ?? 0) + change;
+    if (count === 0) this.#counts.delete(length);
+    else this.#counts.set(length, count);
+    if (this.#counts.size !== this.#lengths.length)
+      this.#lengths = [...this.#counts.keys()].toSorted((a, b) => a - b);
+  }
 }

@@ -1,23 +1,15 @@
 /** Checks tokens, users and roles against their lists, and users against their roles. */
-import { ACCESS_KEY, accessIn, encodeAccess, tokenKey } from '../access/access-records.ts';
-import {
-  decodeName,
-  decodeUser,
-  DIRECTORY_KEY,
-  directoryIn,
-  encodeDirectory,
-  encodeName,
-  encodeUser,
-  roleKey,
-  userKey,
-} from '../access/user-records.ts';
+import { ACCESS_KEY, switched, switchIn, tokenKey } from '../access/access-records.ts';
+import { decodeUser, encodeUser, roleKey, userKey } from '../access/user-records.ts';
 import { ROOT } from '../access/users.ts';
+import { ACCESS_HEAD, ROLE_LIST, TOKEN_LIST, USER_LIST, USERS_HEAD } from '../name-lists.ts';
+import { listed, relist } from './list-rules.ts';
 import { quoted, type RepairDraft } from './repair-draft.ts';
 
 const LISTS = {
-  token: { list: ACCESS_KEY, prefix: tokenKey('') },
-  user: { list: DIRECTORY_KEY, prefix: userKey('') },
-  role: { list: DIRECTORY_KEY, prefix: roleKey('') },
+  token: { list: TOKEN_LIST, prefix: tokenKey('') },
+  user: { list: USER_LIST, prefix: userKey('') },
+  role: { list: ROLE_LIST, prefix: roleKey('') },
 } as const;
 
 export function checkAccess(
@@ -25,50 +17,39 @@ export function checkAccess(
   { relists, turnsOn }: { readonly relists: boolean; readonly turnsOn: boolean },
 ): void {
   if (turnsOn && isSwitchLost(draft)) turnAccessOn(draft);
-  const { isOn, names } = accessIn(draft);
-  const tokens = correctedList(draft, 'token', names, relists);
-  if (tokens !== undefined)
-    draft.set(ACCESS_KEY, encodeAccess({ isOn, names: tokens }), 'the list of tokens is wrong');
-  const listed = directoryIn(draft);
-  const users = correctedList(draft, 'user', listed.users.map(decodeName), relists);
-  const roles = correctedList(draft, 'role', listed.roles.map(decodeName), relists);
-  if (users !== undefined || roles !== undefined) {
-    const directory = encodeDirectory({
-      users: users?.map(encodeName) ?? listed.users,
-      roles: roles?.map(encodeName) ?? listed.roles,
-    });
-    draft.set(DIRECTORY_KEY, directory, 'the list of users and roles is wrong');
-  }
+  relist(draft, ACCESS_HEAD, [correctedList(draft, 'token', relists)]);
+  const users = correctedList(draft, 'user', relists);
+  relist(draft, USERS_HEAD, [users, correctedList(draft, 'role', relists)]);
   checkGrants(draft);
 }
 
 /** Whether the record that says if access control is on must have existed, but is gone. */
 export function isSwitchLost(draft: RepairDraft): boolean {
   if (draft.item(ACCESS_KEY) !== undefined) return false;
-  return draft.changes.has(ACCESS_KEY) || [...draft.under(tokenKey(''))].length > 0;
+  const signs = [tokenKey(''), ...ACCESS_HEAD.pages].flatMap((prefix) => [...draft.under(prefix)]);
+  return draft.changes.has(ACCESS_KEY) || signs.length > 0;
 }
 
 export function turnAccessOn(draft: RepairDraft): void {
-  const { isOn, names } = accessIn(draft);
-  if (isOn === true) return;
+  if (switchIn(draft) === true) return;
   draft.set(
     ACCESS_KEY,
-    encodeAccess({ isOn: true, names }),
+    switched(draft, true),
     'the record of whether access control is on is lost',
     'turned it on. To manage it, start the replica with an admin token',
   );
 }
 
-/** The names that belong on a list, or `undefined` if it has exactly those. */
+/** The names that belong on a list. */
 function correctedList(
   draft: RepairDraft,
   what: keyof typeof LISTS,
-  names: readonly string[],
   relists: boolean,
-): readonly string[] | undefined {
+): readonly string[] {
   const { list, prefix } = LISTS[what];
+  const found = listed(draft, list, draft.stored);
   const kept = new Set<string>();
-  for (const name of names) {
+  for (const name of found.names) {
     if (draft.item(prefix + name) !== undefined) kept.add(name);
     else draft.note(`the ${what} ${quoted(name)} is lost`, 'dropped it. Add it again');
   }
@@ -76,10 +57,10 @@ function correctedList(
   for (const [key, { createRevision }] of draft.under(prefix)) {
     const name = key.slice(prefix.length);
     if (kept.has(name)) continue;
-    if (relists && createRevision > (draft.stored.item(list)?.revision ?? 0)) added.push(name);
+    if (relists && createRevision > found.revisionFor(name)) added.push(name);
     else draft.drop(key, `the ${what} ${quoted(name)} is not listed, so it may have been removed`);
   }
-  return kept.size === names.length && added.length === 0 ? undefined : [...kept, ...added];
+  return [...kept, ...added];
 }
 
 /** A grant of a missing role would give the user the rights of the next role with that name. */

@@ -1,30 +1,24 @@
 /** Checks quotas against their list, and their usage against the keys. */
+import { QUOTA_LIST, QUOTAS_HEAD } from '../name-lists.ts';
 import { bytesOf } from '../quotas/apply-quotas.ts';
-import {
-  encodePrefixes,
-  encodeQuota,
-  PREFIXES_KEY,
-  prefixesIn,
-  quotaKey,
-  readQuotas,
-} from '../quotas/quota-records.ts';
+import { encodeQuota, quotaKey, readQuotas } from '../quotas/quota-records.ts';
+import { listed, relist } from './list-rules.ts';
 import { quoted, type RepairDraft } from './repair-draft.ts';
 
 const SET_AGAIN = 'dropped it. The prefix has no limit until you run "synod quota set"';
 
 export function checkQuotaList(draft: RepairDraft): void {
-  const listed = new Set(prefixesIn(draft));
-  const listRevision = draft.item(PREFIXES_KEY)?.revision ?? 0;
+  const list = listed(draft, QUOTA_LIST, draft);
+  const names = new Set(list.names);
   const kept = new Set<string>();
   for (const [key, { createRevision }] of draft.under(quotaKey(''))) {
     const prefix = key.slice(quotaKey('').length);
-    if (listed.has(prefix) || createRevision > listRevision) kept.add(prefix);
+    if (names.has(prefix) || createRevision > list.revisionFor(prefix)) kept.add(prefix);
     else draft.drop(key, `the quota on ${quoted(prefix)} is not listed`, SET_AGAIN);
   }
-  const lost = [...listed].filter((prefix) => !kept.has(prefix));
+  const lost = [...names].filter((prefix) => !kept.has(prefix));
   for (const prefix of lost) draft.note(`the quota on ${quoted(prefix)} is lost`, SET_AGAIN);
-  if (lost.length > 0 || kept.size !== listed.size)
-    draft.set(PREFIXES_KEY, encodePrefixes([...kept]), 'the list of quotas is wrong');
+  relist(draft, QUOTAS_HEAD, [[...kept].toSorted()]);
 }
 
 export function checkQuotaUsage(draft: RepairDraft): void {

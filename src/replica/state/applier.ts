@@ -45,6 +45,7 @@ import {
   BULK_DELETES,
   LAZY_QUEUES,
   LEASE_TIMERS,
+  PAGED_LISTS,
   RESPONSE_GENERATIONS,
   TEAM_ISOLATION,
   WAITING_ANSWERS,
@@ -111,7 +112,7 @@ type Pause = 'command' | number | Reading | ValueRead;
 
 /** Size above which a transaction or role is slow to decode or authorize, so the applier yields. */
 const LONG_BYTES = 64 * 1024;
-/** Access control changes scan all tokens, users and roles, so yield above this many. */
+/** Without pages, a change rewrites the list of all tokens or users, so yield above this many. */
 const MANY_TOKENS = 256;
 /** Fixed cost of each incrementally applied command, charged to the event-loop turn's budget. */
 const COMMAND_BYTES = 4 * KEY_BYTES;
@@ -353,6 +354,7 @@ export class Applier {
     const { quotas, revision, timeMs } = work;
     const waits = this.#level >= WAITING_ANSWERS ? { deferredAnswers: work.waiting.answers } : {};
     const hasGenerations = this.#level >= RESPONSE_GENERATIONS;
+    const hasPages = this.#level >= PAGED_LISTS;
     const { ballot } = store;
     const tokens = this.#level >= TEAM_ISOLATION ? work.access.tokens : undefined;
     const createdBy = command.by && tokens?.get(command.by.name)?.createdRevision;
@@ -362,6 +364,7 @@ export class Applier {
       timeMs,
       ballot,
       hasGenerations,
+      hasPages,
       hasTimers: this.#level >= LEASE_TIMERS,
       weedsFullQueues: this.#level >= LAZY_QUEUES,
       quotas,
@@ -380,7 +383,7 @@ export class Applier {
       work.jumpTo(Math.min(answer.revision, lastRevision), writes);
     } else if (deferred === undefined) yield* work.addSteps(writes);
     else work.note(deferred);
-    if (isAccessOperation(command.operation)) yield* changeAccess(work, writes);
+    if (isAccessOperation(command.operation)) yield* changeAccess(work, writes, hasPages);
     if (answer.type === 'compacted') work.isCompaction = true;
     work.answers.push({ id: command.id, answer });
   }
@@ -391,12 +394,16 @@ export function wallMsOf(command: Command): number {
   return command.type === 'batch' ? wallMsOfBatch(command.bytes) : 0;
 }
 
-function* changeAccess(work: SlotWork, writes: readonly Write[]): Pausable<void> {
+function* changeAccess(
+  work: SlotWork,
+  writes: readonly Write[],
+  hasPages: boolean,
+): Pausable<void> {
   const isLong = writes.some(({ item }) => valueLength(item) > LONG_BYTES);
   if (isLong) yield Infinity;
   if (writes.length > 0) work.access = yield* accessAfter(work.access, writes);
   const { roles, tokens, users } = work.access;
-  if (isLong || tokens.size + users.size + roles.size > MANY_TOKENS) yield Infinity;
+  if (isLong || (!hasPages && tokens.size + users.size + roles.size > MANY_TOKENS)) yield Infinity;
 }
 
 /**

@@ -54,7 +54,7 @@ export class TokenExpiry {
     const { timeMs } = this.#options.store;
     if (tokens !== this.#tokens || this.#nextMs <= timeMs) {
       this.#tokens = tokens;
-      this.#nextMs = nextExpiryMs(tokens.values(), timeMs);
+      this.#nextMs = nextExpiryMs(tokens, timeMs);
     }
     return this.#nextMs === Infinity ? Infinity : Math.min(this.#nextMs, timeMs + SAVE_TIME_MS);
   }

@@ -8,8 +8,8 @@ import { undo } from '../../../src/cli/keys/undo/undo.ts';
 import { type Client, connect } from '../../../src/client/client.ts';
 import type { NewToken, Rule } from '../../../src/client/routes/auth.ts';
 import { MAX_TOKENS } from '../../../src/kv/access/access-operations.ts';
-import { ACCESS_KEY, accessIn, encodeAccess } from '../../../src/kv/access/access-records.ts';
 import { livingLease } from '../../../src/kv/leases/lease-draft.ts';
+import { ACCESS_HEAD, encodeHead, headIn } from '../../../src/kv/name-lists.ts';
 import { checkState } from '../../../src/kv/soundness/state-check.ts';
 import { replaceItem } from '../../../src/storage/directory/new-state.ts';
 import { recordsOf } from '../../../src/storage/directory/state-repair.ts';
@@ -222,11 +222,11 @@ test('without room, a new token replaces the one that expired first, and never a
   for (const [name, ttl] of Object.entries({ late: '2s', early: '1s', overlapping: '1h' }))
     await team(name, { ttl });
   await admin.auth.tokenRenew('overlapping', { ttl: '1ms', overlap: '1h' });
-  const { names } = accessIn(replica.store);
-  const full = Array.from({ length: MAX_TOKENS }, (_, at) => names[at] ?? `t${at}`);
-  replaceItem(replica.store, replica.store.meta, ACCESS_KEY, () =>
-    encodeAccess({ isOn: true, names: full }),
-  );
+  const full = encodeHead(ACCESS_HEAD, {
+    ...headIn(replica.store, ACCESS_HEAD),
+    counts: [MAX_TOKENS],
+  });
+  replaceItem(replica.store, replica.store.meta, ACCESS_HEAD.key, () => full);
   replica.ageTokens(2000);
   replica.level = 6;
   await expect(team('a', { rules: [] })).rejects.toMatchObject({ code: 'too_many_tokens' });

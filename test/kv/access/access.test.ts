@@ -11,7 +11,6 @@ import {
 import {
   accessAfter,
   type AccessState,
-  encodeAccess,
   NO_ACCESS_CONTROL,
   readAccess,
 } from '../../../src/kv/access/access-records.ts';
@@ -19,6 +18,7 @@ import { accessSteps } from '../../../src/kv/access/apply-access.ts';
 import { ADMIN_RULES, type Rule, type Rules } from '../../../src/kv/access/rules.ts';
 import { roleAround } from '../../../src/kv/access/user-records.ts';
 import type { Permission } from '../../../src/kv/access/users.ts';
+import { ACCESS_HEAD, encodeHead, encodeName } from '../../../src/kv/name-lists.ts';
 import type { CommandAnswer } from '../../../src/kv/answer.ts';
 import { compareKeys } from '../../../src/kv/key.ts';
 import type { Operation, Put } from '../../../src/kv/operation.ts';
@@ -209,7 +209,7 @@ describe('a token', () => {
   it('is refused if there are too many', () => {
     const store = new GuardedStore();
     const names = Array.from({ length: MAX_TOKENS }, (_, at) => `t${at}`);
-    const record = encodeAccess({ isOn: true, names });
+    const record = encodeHead(ACCESS_HEAD, { byte: 2, names: [names.map(encodeName)] });
     store.items.set(systemKey('a'), systemItem(undefined, record, 1));
     const create = { type: 'tokenCreate', name: 'web', rules: WEB, hash: HASH } as const;
     expect(store.do(create)).toEqual({ type: 'tooManyTokens', revision: 0 });
