@@ -17,6 +17,7 @@ import { describeEnvironment } from './bench/environment.ts';
 import { startEtcd } from './bench/etcd.ts';
 import { type Check, runCheck } from './bench/etcdctl-checks.ts';
 import { type Fault, timeFailovers } from './bench/failover.ts';
+import { measureGrowth } from './bench/growth.ts';
 import { measureIdle } from './bench/idle.ts';
 import { hasFailed, measureTurns } from './bench/long-turns.ts';
 import { measureManyKeys } from './bench/many-keys.ts';
@@ -79,6 +80,7 @@ class Bench {
     if (this.#wants('failover')) await this.#failovers();
     if (this.#wants('calm')) await this.#calm();
     if (this.#wants('many')) await this.#manyKeys();
+    if (this.#wants('growth')) await this.#growth();
     if (this.#wants('rewrites')) await this.#rewrites();
     if (this.#wants('snapshot')) await this.#snapshot();
     if (this.#wants('catch-up')) await this.#catchUps();
@@ -222,6 +224,11 @@ class Bench {
     const few = { ...(await filledSynod('few keys', directory, usual)), isRival: true };
     this.#report.manyKeys = await measureManyKeys(many, few, this.#options);
     await stopEach([many.system, few.system]);
+  }
+
+  async #growth(): Promise<void> {
+    const isQuick = this.#options.quick === true;
+    this.#report.growth = await measureGrowth(join(this.#directory, 'growth'), isQuick);
   }
 
   async #rewrites(): Promise<void> {

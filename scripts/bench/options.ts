@@ -26,6 +26,7 @@ const MEASURES = [
   'failover',
   'calm',
   'many',
+  'growth',
   'rewrites',
   'snapshot',
   'catch-up',
@@ -86,6 +87,7 @@ export interface BenchOptions extends CheckPlan, CatchUpPlan, ResumePlan {
   readonly measures: readonly Measure[];
   readonly systems: readonly SystemName[];
   readonly failovers: number;
+  readonly quick?: boolean;
   readonly calmParts: readonly CalmPart[];
   readonly busySeconds: number | undefined;
   /** For the measure `many`. */
@@ -119,7 +121,6 @@ interface Flags
   readonly calm: readonly CalmPart[];
   readonly snapshotMib: number;
   readonly missedMib: number;
-  readonly quick?: boolean;
 }
 /** Their defaults depend on other options. */
 type Scaled = 'rounds' | 'seconds' | 'keys' | 'failovers';
@@ -142,6 +143,7 @@ const EPILOGUE = `Measures:
   failover      time without writes after the leader is lost
   calm          errors and pauses of plain clients: leader changes, a busy machine
   many          Synod with many keys, beside Synod with few
+  growth        the cost of an operation among many watches, locks, tokens and so on
   rewrites      disk and memory while keys are overwritten
   snapshot      puts while a replica receives a snapshot
   catch-up      a follower that has missed writes, to its first linearizable read
@@ -259,7 +261,7 @@ function benchCommand(): StrictCommand {
 
 export function parseOptions(args: readonly string[]): BenchOptions {
   const command = benchCommand();
-  const { calm, missedMib, only, quick, snapshotMib, ...rest } = parseCommandLine(
+  const { calm, missedMib, only, snapshotMib, ...rest } = parseCommandLine(
     command,
     args,
   ).opts<Flags>();
@@ -277,7 +279,7 @@ export function parseOptions(args: readonly string[]): BenchOptions {
   }
   if (selectsNoRow(measures, rest))
     command.error(`--rows matches no row of ${measures.join(', ')}`);
-  const usual = quick === true ? QUICK : usualFor(measures);
+  const usual = rest.quick === true ? QUICK : usualFor(measures);
   const load = ROWS.map(({ name }) => name);
   const sizes = { missedMiB: missedMib, snapshotMiB: snapshotMib };
   return { ...usual, load, ...rest, measures, calmParts: calm, ...sizes };

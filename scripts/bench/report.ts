@@ -11,6 +11,7 @@ import { type Zones, zonesText } from './daily/zones.ts';
 import type { Environment } from './environment.ts';
 import { checksText } from './etcdctl-checks.ts';
 import type { FailoverTimes } from './failover.ts';
+import { type Growth, growthText } from './growth.ts';
 import { type IdleCost, idleCostsOf, idleWakeUpsOf } from './idle.ts';
 import { median } from './latency.ts';
 import { loadText } from './load-table.ts';
@@ -32,6 +33,7 @@ export interface Report extends Measured {
   zones?: Zones;
   wear?: readonly Costs[];
   calm?: readonly CalmResult[];
+  growth?: readonly Growth[];
   rewrites?: readonly Rewrites[];
   snapshot?: SnapshotCost;
   deliveries?: readonly Delivery[];
@@ -79,6 +81,7 @@ export function reportParts(report: Report): Readonly<Record<string, string>> {
     idle: ifMeasured(report.idle, idleTable),
     checks: ifMeasured(report.checks, checksText),
     many: ifMeasured(report.manyKeys, manyKeysText),
+    growth: ifMeasured(report.growth, growthText),
     compaction: compactionText(report.rewrites, report.snapshot),
     'catch-up': ifMeasured(report.catchUps, catchUpText),
     resumed: ifMeasured(report.resumed, (resumed) => resumedText(resumed, report.options)),

@@ -98,7 +98,7 @@ async function deliver(
   return { what, watchers, events: received.count, ...memory, p50Ms, p99Ms, maxMs: counts.maxMs };
 }
 
-async function openAll(
+export async function openAll(
   at: SystemReplica,
   targets: readonly string[],
   onEvent: () => void,

@@ -1,0 +1,142 @@
+/**
+ * `--only growth`: whether an operation costs more when there is more of something. Two clusters of
+ * one replica get a usual number of it and ten times that (growth-subjects.ts). They then run the
+ * same operations, one at a time and in turns. A row has the replica's CPU time for one operation,
+ * and the bytes that it leaves in the history, the index and the segment files. The log is left
+ * out, because it is cut at a fixed size.
+ *
+ * A flat cost has a ratio near 1, and one that grows with the number has up to 10. Both clusters
+ * serve all rows, so that they are warm. `--quick` takes a tenth of the numbers and operations.
+ */
+import { mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { useCredentials } from '../../src/dev/processes/replica-requests.ts';
+import { unlessGone } from '../../test/harness/processes/process-usage.ts';
+import { ADMIN_TOKEN, type Crowd, Port, type Subject, SUBJECTS } from './growth-subjects.ts';
+import { table } from './markdown.ts';
+import { startSynod, type SynodSystem } from './synod.ts';
+import { clusterCpuMs } from './system.ts';
+
+const FIGURES = ['cpuMs', 'historyBytes', 'indexBytes', 'diskBytes'] as const;
+type Figures = Readonly<Record<(typeof FIGURES)[number], number>>;
+
+export interface Growth extends Pick<Subject, 'what' | 'operation' | 'usual'> {
+  /** For one operation, at the usual number and at ten times that. */
+  readonly few: Figures;
+  readonly many: Figures;
+}
+
+interface Side {
+  readonly system: SynodSystem;
+  readonly crowd: Crowd;
+}
+
+const FACTOR = 10;
+const ROUNDS = 4;
+const ROUND_OPERATIONS = 100;
+/** Long enough for a flush, as of which the sizes are reported. */
+const FLUSH_MS = 300;
+const LIMITS = { clientConnections: 30_000, watches: 30_000 };
+
+export async function measureGrowth(directory: string, isQuick: boolean): Promise<Growth[]> {
+  useCredentials({ token: ADMIN_TOKEN });
+  const systems = await Promise.all([
+    start(join(directory, 'few')),
+    start(join(directory, 'many')),
+  ]);
+  useCredentials({});
+  const scale = isQuick ? 1 / FACTOR : 1;
+  const rows: Growth[] = [];
+  for (const { gather, operation, usual: full, what } of SUBJECTS) {
+    const usual = full * scale;
+    const sideOf = async (system: SynodSystem, count: number): Promise<Side> => ({
+      system,
+      crowd: await gather(new Port(await system.leader()), count),
+    });
+    const sides = await Promise.all([
+      sideOf(systems[0], usual),
+      sideOf(systems[1], FACTOR * usual),
+    ]);
+    rows.push({ what, operation, usual, ...(await compare(sides, ROUND_OPERATIONS * scale)) });
+    for (const { crowd } of sides) crowd.port.close();
+  }
+  await Promise.all(systems.map((system) => system.stop()));
+  return rows;
+}
+
+/** Access control ends up off, so that the rows of keys and watches need no token. */
+async function start(directory: string): Promise<SynodSystem> {
+  const adminTokenFile = join(directory, 'admin-token');
+  mkdirSync(directory, { recursive: true });
+  writeFileSync(adminTokenFile, ADMIN_TOKEN, { mode: 0o600 });
+  const settings = { adminTokenFile, limits: LIMITS };
+  const system = await startSynod({ replicas: 1, directory, settings });
+  const port = new Port(await system.leader());
+  for (const enabled of [true, false]) await port.send('PUT', '/v1/access', { enabled });
+  port.close();
+  return system;
+}
+
+async function compare([few, many]: readonly [Side, Side], operations: number) {
+  /** Returns the CPU time. */
+  const round = async ({ crowd, system }: Side): Promise<number> => {
+    const beforeMs = clusterCpuMs(system);
+    for (let left = operations; left > 0; left -= 1) await crowd.operate();
+    return clusterCpuMs(system) - beforeMs;
+  };
+  await Promise.all([round(few), round(many)]);
+  const before = await Promise.all([totalsOf(few, 0), totalsOf(many, 0)]);
+  let [fewMs, manyMs] = [0, 0];
+  for (let left = ROUNDS; left > 0; left -= 1) {
+    fewMs += await round(few);
+    manyMs += await round(many);
+  }
+  const after = await Promise.all([totalsOf(few, fewMs), totalsOf(many, manyMs)]);
+  const forOne = (side: 0 | 1): Figures => {
+    const of = (name: keyof Figures): number =>
+      (after[side][name] - before[side][name]) / (ROUNDS * operations);
+    return {
+      cpuMs: of('cpuMs'),
+      historyBytes: of('historyBytes'),
+      indexBytes: of('indexBytes'),
+      diskBytes: of('diskBytes'),
+    };
+  };
+  return { few: forOne(0), many: forOne(1) };
+}
+
+async function totalsOf({ system }: Side, cpuMs: number): Promise<Figures> {
+  await sleep(FLUSH_MS);
+  const { clientUrl, plan } = system.cluster.replica(1);
+  const metrics = await (await fetch(`${clientUrl}/metrics`)).text();
+  const gauge = (name: string): number =>
+    Number(new RegExp(`^${name} (\\S+)`, 'm').exec(metrics)?.[1]);
+  const diskBytes = readdirSync(plan.directory, { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.segment'))
+    .reduce(
+      (sum, name) => sum + (unlessGone(() => statSync(join(plan.directory, name)).size) ?? 0),
+      0,
+    );
+  return {
+    cpuMs,
+    historyBytes: gauge('synod_history_bytes'),
+    indexBytes: gauge('synod_key_memory_bytes'),
+    diskBytes,
+  };
+}
+
+export function growthText(rows: readonly Growth[]): string {
+  return table(
+    ['among', 'operation', 'CPU, ms', 'history, bytes', 'index, bytes', 'disk, bytes', 'CPU ratio'],
+    rows.map(({ few, many, operation, usual, what }) => [
+      `${usual}; ${FACTOR * usual} ${what}`,
+      operation,
+      ...FIGURES.map((name) =>
+        [few, many].map((side) => side[name].toFixed(name === 'cpuMs' ? 2 : 0)).join('; '),
+      ),
+      (many.cpuMs / few.cpuMs).toFixed(1),
+    ]),
+  );
+}
