@@ -1,6 +1,7 @@
 /** The inputs, results and limits of applying an operation. */
 import type { LeaseTimers } from './leases/lease-timers.ts';
 import type { Secrets } from './access/token-secrets.ts';
+import type { Users } from './access/users.ts';
 import type { KeptAnswer } from './answer.ts';
 import type { CommandId } from './command-id.ts';
 import type { Item } from './item.ts';
@@ -41,6 +42,8 @@ export interface ApplyContext extends Moment {
   readonly weedsFullQueues?: boolean;
   /** Whether lists of names are kept in pages (name-lists.ts), as they are from cluster level 8. */
   readonly hasPages?: boolean;
+  /** All users, which spares reading them. Absent below level 8, whose writes follow their list. */
+  readonly users?: Users['users'] | undefined;
   /** May be absent if the store has no quotas. */
   readonly quotas?: QuotaLookup;
   /** The owner of the leases that the command creates (`Lease.createdBy`). */

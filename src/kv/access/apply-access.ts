@@ -20,7 +20,7 @@ import { ratesOf } from './rates.ts';
 import { expiryAfter, longestExpired, renewedSecrets } from './token-secrets.ts';
 
 type Items = Pick<View, 'item'>;
-type Context = Pick<ApplyContext, 'revision' | 'timeMs' | 'tokens' | 'hasPages'>;
+type Context = Pick<ApplyContext, 'revision' | 'timeMs' | 'tokens' | 'users' | 'hasPages'>;
 
 const NOTHING: Values = [];
 
@@ -32,7 +32,7 @@ export function* accessSteps(
   const { revision } = context;
   const next = revision + 1;
   if (operation.type === 'usersChange') {
-    const outcome = yield* changeUsers(view, operation.change, next, context.hasPages);
+    const outcome = yield* changeUsers(view, operation.change, next, context);
     if (typeof outcome !== 'string') return yield* done(view, outcome, revision);
     return { writes: [], answer: { type: 'usersRefused', reason: outcome, revision } };
   }

@@ -1,5 +1,5 @@
 /** Computes the writes for a change to users or roles, or refuses it. Outcomes match etcd's. */
-import type { Applying, View } from '../apply-context.ts';
+import type { ApplyContext, Applying, View } from '../apply-context.ts';
 import {
   changeList,
   countIn,
@@ -31,11 +31,13 @@ import {
   MAX_USERS,
   ROOT,
   type User,
+  type Users,
   type UsersChange,
   type UsersRefusal,
 } from './users.ts';
 
 type Outcome = Values | UsersRefusal;
+type Context = Pick<ApplyContext, 'hasPages' | 'users'>;
 type OfUser = Extract<UsersChange, { readonly user: string }>;
 
 /** Computes the record updates for a user or role change. `next` is the new revision. */
@@ -43,8 +45,9 @@ export function* changeUsers(
   view: View,
   change: UsersChange,
   next: number,
-  hasPages = false,
+  context: Context,
 ): Applying<Outcome> {
+  const { hasPages = false } = context;
   const user = userKey('user' in change ? change.user : ROOT);
   yield* loaded(view, [
     ACCESS_KEY,
@@ -60,7 +63,7 @@ export function* changeUsers(
   if (change.type === 'roleAdd')
     return role === undefined ? yield* addRole(view, name, hasPages) : 'roleExists';
   if (role === undefined) return 'roleAbsent';
-  if (!('permission' in change)) return yield* deleteRole(view, name, hasPages);
+  if (!('permission' in change)) return yield* deleteRole(view, name, context);
   const around = yield* roleAround(role.value, change.permission);
   const isGrant = change.type === 'roleGrant';
   if (!isGrant && around.grantedAt === undefined) return 'permissionNotGranted';
@@ -128,13 +131,12 @@ function* addRole(view: View, name: string, hasPages: boolean): Applying<Outcome
 }
 
 /** Deletes a role and revokes it from its users, so that reusing the name grants them nothing. */
-function* deleteRole(view: View, role: string, hasPages: boolean): Applying<Outcome> {
+function* deleteRole(view: View, role: string, { hasPages, users }: Context): Applying<Outcome> {
   const values: Values[number][] = [
     ...(yield* changeList(view, ROLE_LIST, { removed: role, hasPages })),
     [roleKey(role), undefined],
   ];
-  for (const encoded of yield* encodedNames(view, USER_LIST)) {
-    const name = decodeName(USERS_HEAD, encoded);
+  for (const name of yield* users === undefined ? allUsers(view) : holdersOf(role, users)) {
     yield* loaded(view, [userKey(name)]);
     const user = userIn(view, name);
     if (user?.roles.includes(role) === true) {
@@ -143,6 +145,28 @@ function* deleteRole(view: View, role: string, hasPages: boolean): Applying<Outc
     yield KEY_BYTES * (user?.roles.length ?? 0);
   }
   return values;
+}
+
+function* allUsers(view: View): Applying<readonly string[]> {
+  const names: string[] = [];
+  for (const encoded of yield* encodedNames(view, USER_LIST)) {
+    names.push(decodeName(USERS_HEAD, encoded));
+    yield encoded.length;
+  }
+  return names;
+}
+
+function* holdersOf(role: string, users: Users['users']): Applying<readonly string[]> {
+  const names: string[] = [];
+  for (const part of users.parts) {
+    let grants = 0;
+    for (const [name, { roles }] of part) {
+      if (roles.includes(role)) names.push(name);
+      grants += roles.length;
+    }
+    yield grants;
+  }
+  return names.toSorted();
 }
 
 function without(names: readonly string[], name: string): readonly string[] {

@@ -369,6 +369,7 @@ export class Applier {
       weedsFullQueues: this.#level >= LAZY_QUEUES,
       quotas,
       tokens,
+      users: hasPages ? work.access.users : undefined,
       createdBy,
       ...waits,
     };

@@ -1,5 +1,5 @@
 /** What adding tokens, users, roles and quotas leaves behind, and what a replica redoes for each. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { KnownAccess } from '../../../src/host/access.ts';
 import { MAX_TOKENS } from '../../../src/kv/access/access-operations.ts';
 import { readAccess } from '../../../src/kv/access/access-records.ts';
@@ -102,6 +102,17 @@ test('pages hold as many tokens as a head, and an expired one makes room', async
   ]);
   expect(new Map(readAccess(store).tokens)).toEqual(new Map(applier.access.tokens));
   expect(flawsOf(store)).toEqual([]);
+});
+
+test('deleting a role reads only the users that have it', async () => {
+  const { apply, store } = await replicaAt(8);
+  const role = nameOf(0);
+  await apply(...times(1_000, ADD.users), ADD.roles(0));
+  await apply(users({ type: 'userGrant', user: nameOf(5), role }));
+  const reads = vi.spyOn(store, 'itemToReplace');
+  await apply(users({ type: 'roleDelete', role }));
+  expect(reads.mock.calls.length).toBeLessThan(30);
+  expect(readAccess(store).users.get(nameOf(5))?.roles).toEqual([]);
 });
 
 describe('a replica', () => {
