@@ -1,6 +1,6 @@
 /** The rows of growth.ts: what users can have many of, and an operation that could suffer from it. */
 import { randomBytes } from 'node:crypto';
-import { Agent, request } from 'node:http';
+import { Agent, type IncomingMessage, request } from 'node:http';
 import type { Socket } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { z } from 'zod';
@@ -41,22 +41,20 @@ export class Port {
   }
 
   /** Rejects unless the response is a success. Paths of `/v3` go to the etcd port. */
-  send(method: string, path: string, body?: object, more: object = {}): Promise<unknown> {
+  async send(method: string, path: string, body?: object, more: object = {}): Promise<unknown> {
     const origin = path.startsWith('/v3/') ? this.replica.etcdUrl : this.replica.clientUrl;
     const admin = /^\/v1\/access|^\/v3\/auth/.test(path) && {
       Authorization: `Bearer ${ADMIN_TOKEN}`,
     };
     const headers = { ...admin, ...(body && { 'Content-Type': 'application/json' }), ...more };
-    return new Promise((resolve, reject) => {
-      request(origin + path, { method, headers, agent: this.#agent }, (response) => {
-        json(response).then((answer) => {
-          if ((response.statusCode ?? 0) < 300) resolve(answer);
-          else reject(new Error(`${method} ${path}: ${JSON.stringify(answer)}`));
-        }, reject);
-      })
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      request(origin + path, { method, headers, agent: this.#agent }, resolve)
         .on('error', reject)
         .end(body && JSON.stringify(body));
     });
+    const answer = await json(response);
+    if ((response.statusCode ?? 0) < 300) return answer;
+    throw new Error(`${method} ${path}: ${JSON.stringify(answer)}`);
   }
 
   /** Opens a connection for each target, and keeps it. */

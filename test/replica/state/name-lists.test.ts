@@ -55,26 +55,26 @@ test.each(Object.entries(ADD))('from level 8, what %s leave behind is linear', a
   expect(many.historyBytes).toBeLessThan(4_000 * 150);
 });
 
-describe('a cluster of level 7', () => {
-  async function filled() {
-    const replica = await replicaAt(7);
-    await replica.apply(
-      ...Object.values(ADD).flatMap((add) => times(30, add)),
-      ...times(30, (at) => users({ type: 'userGrant', user: nameOf(at), role: nameOf(at % 3) })),
-      ...removals(1),
-      ...removals(20),
-      { type: 'accessSwitch', isOn: false },
-    );
-    await settle(replica.store);
-    return replica;
-  }
+async function filledAtLevel7() {
+  const replica = await replicaAt(7);
+  await replica.apply(
+    ...Object.values(ADD).flatMap((add) => times(30, add)),
+    ...times(30, (at) => users({ type: 'userGrant', user: nameOf(at), role: nameOf(at % 3) })),
+    ...removals(1),
+    ...removals(20),
+    { type: 'accessSwitch', isOn: false },
+  );
+  await settle(replica.store);
+  return replica;
+}
 
+describe('a cluster of level 7', () => {
   test('writes the same bytes as ever, so that its archives replay', async () => {
-    expect((await filled()).store.hash).toBe('37f260ba471522ab');
+    expect((await filledAtLevel7()).store.hash).toBe('37f260ba471522ab');
   });
 
   test('keeps its lists when it is raised to level 8', async () => {
-    const { database, store } = await filled();
+    const { database, store } = await filledAtLevel7();
     const replay = new Replay(store, 8);
     for (const operation of [...removals(2), ...Object.values(ADD).map((add) => add(30))]) {
       const bytes = encodeBatch([encodeCommand({ id: '0'.repeat(32), operation })]);
@@ -115,18 +115,18 @@ test('deleting a role reads only the users that have it', async () => {
   expect(readAccess(store).users.get(nameOf(5))?.roles).toEqual([]);
 });
 
-describe('a replica', () => {
-  async function following(count: number) {
-    const { applier, apply } = await replicaAt(8);
-    const known = new KnownAccess({ hasAdminToken: false, memory: {} });
-    const follow = async (...operations: readonly Operation[]): Promise<void> => {
-      await apply(...operations);
-      known.applied(applier.access, 1);
-    };
-    await follow(...times(count, ADD.tokens));
-    return { follow, known };
-  }
+async function following(count: number) {
+  const { applier, apply } = await replicaAt(8);
+  const known = new KnownAccess({ hasAdminToken: false, memory: {} });
+  const follow = async (...operations: readonly Operation[]): Promise<void> => {
+    await apply(...operations);
+    known.applied(applier.access, 1);
+  };
+  await follow(...times(count, ADD.tokens));
+  return { follow, known };
+}
 
+describe('a replica', () => {
   test('looks at few of 4,000 tokens after a change of one', async () => {
     const { follow, known } = await following(4_000);
     const seen = new Set<string>();
