@@ -13,6 +13,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { useCredentials } from '../../src/dev/processes/replica-requests.ts';
+import { waitFor } from '../../src/dev/processes/wait.ts';
 import { unlessGone } from '../../test/harness/processes/process-usage.ts';
 import { ADMIN_TOKEN, type Crowd, Port, type Subject, SUBJECTS } from './growth-subjects.ts';
 import { table } from './markdown.ts';
@@ -38,6 +39,7 @@ const ROUNDS = 4;
 const ROUND_OPERATIONS = 100;
 /** Long enough for a flush, as of which the sizes are reported. */
 const FLUSH_MS = 300;
+const CALM_MS = 60_000;
 const LIMITS = { clientConnections: 30_000, watches: 30_000 };
 
 export async function measureGrowth(directory: string, isQuick: boolean): Promise<Growth[]> {
@@ -60,7 +62,7 @@ export async function measureGrowth(directory: string, isQuick: boolean): Promis
       sideOf(systems[1], FACTOR * usual),
     ]);
     rows.push({ what, operation, usual, ...(await compare(sides, ROUND_OPERATIONS * scale)) });
-    for (const { crowd } of sides) crowd.port.close();
+    await Promise.all(sides.map(disperse));
   }
   await Promise.all(systems.map((system) => system.stop()));
   return rows;
@@ -77,6 +79,14 @@ async function start(directory: string): Promise<SynodSystem> {
   for (const enabled of [true, false]) await port.send('PUT', '/v1/access', { enabled });
   port.close();
   return system;
+}
+
+/** Waiters that leave are work for the replica, which must not fall into the next row. */
+async function disperse({ crowd: { port }, system }: Side): Promise<void> {
+  port.close();
+  await sleep(FLUSH_MS);
+  const isCalm = async () => (await system.put(port.replica, 'calm', CALM_MS)) || undefined;
+  await waitFor(isCalm, { what: 'a write after the clients have left', limitMs: CALM_MS });
 }
 
 async function compare([few, many]: readonly [Side, Side], operations: number) {
