@@ -77,6 +77,7 @@ async function start(directory: string): Promise<SynodSystem> {
   const system = await startSynod({ replicas: 1, directory, settings });
   const port = new Port(await system.leader());
   for (const enabled of [true, false]) await port.send('PUT', '/v1/access', { enabled });
+  await port.send('POST', '/v1/access/tokens', { name: 'flush', rules: [] });
   port.close();
   return system;
 }
@@ -117,7 +118,10 @@ async function compare([few, many]: readonly [Side, Side], operations: number) {
   return { few: forOne(0), many: forOne(1) };
 }
 
-async function totalsOf({ system }: Side, cpuMs: number): Promise<Figures> {
+async function totalsOf({ crowd, system }: Side, cpuMs: number): Promise<Figures> {
+  // A few slots may wait seconds for their flush, but not a change of access control. Its own
+  // 80 bytes are in the figures, which only `--quick` shows.
+  await crowd.port.send('PUT', '/v1/access/tokens/flush', { rules: [] });
   await sleep(FLUSH_MS);
   const { clientUrl, plan } = system.cluster.replica(1);
   const metrics = await (await fetch(`${clientUrl}/metrics`)).text();
