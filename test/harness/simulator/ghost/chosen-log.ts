@@ -284,6 +284,8 @@ export class ChosenLog {
       case 'isFull': {
         this.#probes.reached('onceFull');
         const at = { id: command.id, timeMs, ballot: this.#ballot };
+        if (command.operation.type === 'leaseGrant' && this.model.leases.isFull)
+          return { writes: [], answer: { type: 'tooManyLeases', revision } };
         const refusal = this.model.quotaRefusal(command.operation, at);
         return { writes: [], answer: refusal ?? { type: 'onceFull', revision } };
       }

@@ -109,6 +109,10 @@ export class LeaseModel {
     return found === undefined ? undefined : `lease ${found[0]}`;
   }
 
+  get isFull(): boolean {
+    return this.#leases.size >= this.#limits.leases;
+  }
+
   fenceOf(name: string): number | undefined {
     return this.#locks.get(name)?.holder?.fence;
   }
@@ -160,7 +164,7 @@ export class LeaseModel {
   ): readonly [ModelAnswer, boolean] {
     if (requested !== undefined && this.#leases.has(requested))
       return [{ type: 'leaseExists' }, false];
-    if (this.#leases.size >= this.#limits.leases) return [{ type: 'tooManyLeases' }, false];
+    if (this.isFull) return [{ type: 'tooManyLeases' }, false];
     const lease = this.#grant(requested ?? this.#nextId(), ttlMs, at, undefined);
     return [{ type: 'leaseGranted', lease, ttlMs }, true];
   }
@@ -252,7 +256,7 @@ export class LeaseModel {
     const { name, ticket, ttlMs, waitMs } = operation;
     const lock = this.#lock(name);
     if (lock.holder === undefined) {
-      if (this.#leases.size >= this.#limits.leases) return [{ type: 'tooManyLeases' }, false];
+      if (this.isFull) return [{ type: 'tooManyLeases' }, false];
       this.#take(name, { owner: at.id, token: at.token, ttlMs }, at);
       return [this.#held(name), true];
     }
