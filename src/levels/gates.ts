@@ -37,7 +37,7 @@
  *      - a restore continues with short revisions (storage/directory/unused-numbers.ts)
  *      - the history keeps the author and the note of each revision (kv/authorship.ts)
  *      - renewing a lease creates no revision (kv/leases/lease-timers.ts)
- *      - joining the queue of a lock does not read it
+ *      - joining or leaving the queue of a lock does not read all of it
  *      - the lists of tokens, users, roles and quotas are kept in pages (kv/name-lists.ts)
  *
  * Each constant is the level from which its comment holds.
@@ -128,7 +128,7 @@ export const SHORT_REVISIONS: Level = 8;
 export const AUTHORS: Level = 8;
 /** Leases have timers, so that a renewal leaves nothing in the history. */
 export const LEASE_TIMERS: Level = 8;
-/** Waiters that have timed out stay in a lock's queue until their turn, or until it is full. */
+/** Only a full queue of a lock is searched for waiters that timed out, and one that leaves names its position. */
 export const LAZY_QUEUES: Level = 8;
 /** A new token, user, role or quota rewrites one page of its list, not the whole list. */
 export const PAGED_LISTS: Level = 8;

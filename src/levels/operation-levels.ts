@@ -31,7 +31,7 @@ const LEVELS: {
   leaseRenew: ALWAYS,
   leaseRevoke: ALWAYS,
   lockAcquire: ({ ticket }) => (ticket ? gates.LOCK_TICKETS : ALWAYS),
-  lockLeave: ALWAYS,
+  lockLeave: ({ position }) => (position === undefined ? ALWAYS : gates.LAZY_QUEUES),
   lockRenew: ALWAYS,
   lockRelease: ALWAYS,
   expire: ALWAYS,

@@ -278,12 +278,16 @@ const anyLeaseOperation: fc.Arbitrary<LeaseOperation> = fc.oneof(
     },
     { requiredKeys: ['type', 'name', 'ttlMs', 'waitMs'] },
   ),
-  fc.record({
-    type: fc.constant('lockLeave' as const),
-    name: anyKey,
-    waiter: anyId,
-    givesBack: fc.boolean(),
-  }),
+  fc.record(
+    {
+      type: fc.constant('lockLeave' as const),
+      name: anyKey,
+      waiter: anyId,
+      givesBack: fc.boolean(),
+      position: anyCount,
+    },
+    { requiredKeys: ['type', 'name', 'waiter', 'givesBack'] },
+  ),
   anyExpire,
 );
 

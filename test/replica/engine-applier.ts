@@ -31,7 +31,7 @@ export async function replicaAt(firstLevel: number, changedKeys = 100_000) {
   });
   /** Applies the operations as one slot. */
   async function apply(...operations: readonly Operation[]): Promise<CommandAnswer[]> {
-    const id = '0'.repeat(32);
+    const id = (store.appliedUpTo + 1).toString(16).padStart(32, '0');
     const bytes = encodeBatch(operations.map((operation) => encodeCommand({ id, operation })));
     await called((done) => {
       finish = done;

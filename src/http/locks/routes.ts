@@ -12,7 +12,7 @@ import type { Key } from '../../kv/key.ts';
 import { leaseKey, lockKey } from '../../kv/leases/lease-records.ts';
 import { lockOf, storedLease } from '../../kv/leases/lease-draft.ts';
 import { positionOf } from '../../kv/leases/lock-and-lease-grants.ts';
-import { LOCK_TICKETS } from '../../levels/gates.ts';
+import { LAZY_QUEUES, LOCK_TICKETS } from '../../levels/gates.ts';
 import type { WriteOutcome } from '../../replica/outcomes.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { type Done, lockBusy, lockFree, replyOf, unknownOutcome } from '../response/outcome.ts';
@@ -166,6 +166,7 @@ const RELEASE = {
 
 /** A client's entry in a lock's wait queue. */
 interface QueuePlace {
+  readonly position: number;
   readonly name: Key;
   /** The id of the `lockAcquire` command that created this queue entry. */
   readonly waiter: CommandId;
@@ -207,11 +208,10 @@ function serveAcquire(exchange: HttpExchange): void {
       if (answer.type === 'lockHeld') return respondHeld(exchange, name, answer);
       if (answer.type !== 'lockQueued') throw new Error(`unexpected answer: ${answer.type}`);
       const { revision, waiter } = answer;
-      const next = stays
-        ? formatTicket({ position: positionOf(operation, revision), waiter })
-        : undefined;
+      const position = positionOf(operation, revision);
+      const next = stays ? formatTicket({ position, waiter }) : undefined;
       const isBrief = stays && exchange.isReplayed;
-      const place = { name, waiter, idempotency, ticket: next };
+      const place = { name, waiter, position, idempotency, ticket: next };
       waitInQueue(exchange, isBrief ? Math.min(waitMs, FIRST_TICKET_MS) : waitMs, place);
     });
   });
@@ -258,12 +258,13 @@ function leaveQueue(exchange: HttpExchange, place: QueuePlace): void {
 
 function leave(
   { context }: HttpExchange,
-  { name, idempotency, waiter }: QueuePlace,
+  { name, idempotency, position, waiter }: QueuePlace,
   givesBack: boolean,
   done: (outcome: WriteOutcome) => void = () => undefined,
 ): void {
   const deadlineMs = context.limits.requestMs;
-  const operation = { type: 'lockLeave', name, waiter, givesBack } as const;
+  const hint = context.replica.status().level >= LAZY_QUEUES ? { position } : {};
+  const operation = { type: 'lockLeave', name, waiter, givesBack, ...hint } as const;
   // Leave the queue as the admin, since the client's token may have been revoked while it waited.
   const by = context.access.isOn ? { name: ADMIN } : undefined;
   context.replica.write(operation, { deadlineMs, idempotency, by }, (outcome) => done(outcome));

@@ -19,6 +19,7 @@ import {
   type Fence,
   type LeaseOperation,
   type LockAcquire,
+  type LockLeave,
   MAX_EXPIRED,
 } from './lease-operations.ts';
 
@@ -40,6 +41,8 @@ const NAMED_GRANT = 64;
 const EXPIRE_RESPONSES = 65;
 /** The type code of a `lockAcquire` with a ticket. */
 const ACQUIRE_WITH_TICKET = 66;
+/** The type code of a `lockLeave` with a position. */
+const LEAVE_WITH_POSITION = 67;
 
 const OPERATION_TYPES: ReadonlySet<string> = new Set(TYPES);
 
@@ -53,6 +56,8 @@ function numberOf(operation: LeaseOperation): number {
   if (operation.type === 'leaseGrant' && operation.lease !== undefined) return NAMED_GRANT;
   if (operation.type === 'expire' && operation.responses) return EXPIRE_RESPONSES;
   if (operation.type === 'lockAcquire' && operation.ticket) return ACQUIRE_WITH_TICKET;
+  if (operation.type === 'lockLeave' && operation.position !== undefined)
+    return LEAVE_WITH_POSITION;
   return TYPES.indexOf(operation.type);
 }
 
@@ -77,7 +82,8 @@ export function writeLeaseOperation(sink: ByteSink, operation: LeaseOperation): 
     case 'lockLeave':
       writeName(sink, operation.name);
       writeCommandId(sink, operation.waiter);
-      return sink.writeByte(operation.givesBack ? 1 : 0);
+      sink.writeByte(operation.givesBack ? 1 : 0);
+      return operation.position === undefined ? undefined : sink.writeCount(operation.position);
     case 'lockRenew':
     case 'lockRelease':
       return writeName(sink, operation.name);
@@ -95,6 +101,10 @@ export function readLeaseOperation(reader: ByteReader): LeaseOperation {
     const acquire = readAcquire(reader);
     return { ticket: { position: reader.readCount(), waiter: readCommandId(reader) }, ...acquire };
   }
+  if (number === LEAVE_WITH_POSITION) {
+    const leave = readLeave(reader);
+    return { position: reader.readCount(), ...leave };
+  }
   const type = number === NAMED_GRANT ? 'leaseGrant' : TYPES[number];
   switch (type) {
     case 'leaseGrant': {
@@ -106,10 +116,8 @@ export function readLeaseOperation(reader: ByteReader): LeaseOperation {
       return { type, lease: readPositive(reader) };
     case 'lockAcquire':
       return readAcquire(reader);
-    case 'lockLeave': {
-      const name = readName(reader);
-      return { type, name, waiter: readCommandId(reader), givesBack: reader.readFlag() };
-    }
+    case 'lockLeave':
+      return readLeave(reader);
     case 'lockRenew':
     case 'lockRelease':
       return { type, name: readName(reader) };
@@ -120,6 +128,11 @@ export function readLeaseOperation(reader: ByteReader): LeaseOperation {
     default:
       return unreachable(type);
   }
+}
+
+function readLeave(reader: ByteReader): LockLeave {
+  const [name, waiter] = [readName(reader), readCommandId(reader)];
+  return { type: 'lockLeave', name, waiter, givesBack: reader.readFlag() };
 }
 
 function readAcquire(reader: ByteReader): LockAcquire {

@@ -130,7 +130,9 @@ function* passLock(draft: LeaseDraft, name: Key, { leases }: EndLimits): Applyin
       const waiter = waiterOf(draft.view, ticket);
       if (waiter === undefined) continue;
       draft.delete(ticket);
-      if (waiter.untilMs > draft.context.timeMs) return yield* takeLock(draft, name, waiter);
+      if (waiter.untilMs <= draft.context.timeMs) continue;
+      yield* takeLock(draft, name, waiter);
+      return;
     }
     if (tickets.length === 0) break;
   }

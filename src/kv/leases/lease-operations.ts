@@ -59,6 +59,8 @@ export interface LockLeave {
   /** The id of the command that queued for the lock. */
   readonly waiter: CommandId;
   readonly givesBack: boolean;
+  /** From level 8: the waiter's position, which saves a search of the queue. */
+  readonly position?: number;
 }
 
 /** Renews a lock's lease. The command must carry the lock's fencing token. */

@@ -1,7 +1,6 @@
 /** Grants, renews and ends locks and leases: applies their operations to a view of the store. */
 import type { KeptAnswer, Unrevised } from '../answer.ts';
 import type { Applied, ApplyContext, Applying, View } from '../apply-context.ts';
-import type { CommandId } from '../command-id.ts';
 import type { Key } from '../key.ts';
 import type { LeaseId } from '../lifetime.ts';
 import type { Operation } from '../operation.ts';
@@ -160,7 +159,7 @@ function* acquire(
     return heldBy(draft, lock);
   }
   if (lock !== undefined && operation.waitMs > 0) return yield* queue(draft, operation, limits);
-  if (ticket !== undefined) yield* dequeue(draft, name, ticket.waiter, limits);
+  if (ticket !== undefined) yield* dequeue(draft, name, ticket, limits);
   if (lock !== undefined) return { type: 'lockBusy', freeInMs: freeInMs(draft, lock) };
   if (draft.counters.leases >= limits.leases.leases) return { type: 'tooManyLeases' };
   yield* takeLock(draft, name, { owner, ttlMs, createdBy });
@@ -211,16 +210,24 @@ function* leave(draft: LeaseDraft, operation: LockLeave, limits: EndLimits): App
     if (givesBack) yield* revoke(draft, lock.lease, limits);
     return givesBack ? { type: 'lockLeft' } : heldBy(draft, lock);
   }
-  yield* dequeue(draft, name, waiter, limits);
+  yield* dequeue(draft, name, operation, limits);
   return { type: 'lockLeft' };
 }
 
 function* dequeue(
   draft: LeaseDraft,
   name: Key,
-  waiter: CommandId,
+  { position, waiter }: Pick<LockLeave, 'position' | 'waiter'>,
   limits: EndLimits,
 ): Applying<void> {
+  if (position !== undefined) {
+    const own = waiterKey(name, position);
+    yield* loaded(draft.view, [own]);
+    if (waiterOf(draft.view, own)?.owner === waiter) {
+      draft.delete(own);
+      return;
+    }
+  }
   for (const ticket of yield* ticketsOf(draft.view, name, limits.leases)) {
     if (waiterOf(draft.view, ticket)?.owner === waiter) draft.delete(ticket);
     yield 0;

@@ -52,6 +52,8 @@ async function plannedBy(who: string, query: string) {
   );
 }
 
+const notesOf = async (key: string) => (await ask('team', 'GET', `/v1/history/${key}`)).json.notes;
+
 const DEPLOY = { type: 'token', name: 'deploy' };
 
 describe('the author of a revision', () => {
@@ -97,8 +99,6 @@ describe('the author of a revision', () => {
     await write(['a/1'], 'gone');
     const { revision } = (await write(['a/2'], 'kept')).json;
     await order(http.replica, { type: 'compact', revision });
-    const notesOf = async (key: string) =>
-      (await ask('team', 'GET', `/v1/history/${key}`)).json.notes;
     expect([await notesOf('a/1'), await notesOf('a/2')]).toEqual([[null], ['kept']]);
   });
 

@@ -173,6 +173,7 @@ test.for(['expires', 'loses its rule'])(
     else configure({ rules: [] });
     await admin.put('app/between', 'v');
     await eventually(() => stream.text.includes('app/between'));
+    expect(stream.isOver).toBe(false);
     pass(0);
     await eventually(() => stream.isOver);
   },

@@ -29,34 +29,36 @@ function modelOf(steps: readonly (Timer | number)[]): Map<number, Timer> {
 }
 
 test('the table behaves like a map, whatever the order of its changes', () => {
-  const check = (steps: (Timer | number)[], timeMs: number, page: number): void => {
-    const [timers, model] = [after(steps), modelOf(steps)];
-    const all = sorted(model.values());
-    const pages = Array.from({ length: Math.ceil(timers.size / page) }, (_, at) =>
-      timers.slice(at * page, page),
-    );
-    expect(sorted(pages.flat())).toEqual(all);
-    expect(all.map(({ lease }) => timers.get(lease))).toEqual(all);
-    expect(timers.nextMs).toBe(Math.min(...all.map(({ untilMs }) => untilMs)));
-    const due = all.filter(({ untilMs }) => untilMs <= timeMs);
-    expect(sorted(timers.due(timeMs, Infinity))).toEqual(due);
-    expect(timers.due(timeMs, page)).toHaveLength(Math.min(page, due.length));
-    expect(timers.sum).toBe(after(all).sum);
-  };
-  fc.assert(fc.property(anySteps, fc.nat(1_000), fc.integer({ min: 1, max: 40 }), check));
+  fc.assert(
+    fc.property(anySteps, fc.nat(1_000), fc.integer({ min: 1, max: 40 }), (steps, timeMs, page) => {
+      const [timers, model] = [after(steps), modelOf(steps)];
+      const all = sorted(model.values());
+      const pages = Array.from({ length: Math.ceil(timers.size / page) }, (_, at) =>
+        timers.slice(at * page, page),
+      );
+      expect(sorted(pages.flat())).toEqual(all);
+      expect(all.map(({ lease }) => timers.get(lease))).toEqual(all);
+      expect(timers.nextMs).toBe(Math.min(...all.map(({ untilMs }) => untilMs)));
+      const due = all.filter(({ untilMs }) => untilMs <= timeMs);
+      expect(sorted(timers.due(timeMs, Infinity))).toEqual(due);
+      expect(timers.due(timeMs, page)).toHaveLength(Math.min(page, due.length));
+      expect(timers.sum).toBe(after(all).sum);
+    }),
+  );
 });
 
 test('the changes since an earlier version are exactly what differs, and change the sum', () => {
-  const check = (first: (Timer | number)[], then: (Timer | number)[]): void => {
-    const earlier = after(first);
-    const later = after(then, earlier);
-    const [old, now] = [modelOf(first), modelOf([...first, ...then])];
-    const differing = [...new Set([...old.keys(), ...now.keys()])].filter(
-      (lease) => JSON.stringify(old.get(lease)) !== JSON.stringify(now.get(lease)),
-    );
-    const expected = new Map(differing.map((lease) => [lease, now.get(lease)]));
-    expect(later.changesSince(earlier)).toEqual(expected);
-    expect(later.sum === earlier.sum).toBe(expected.size === 0);
-  };
-  fc.assert(fc.property(anySteps, anySteps, check));
+  fc.assert(
+    fc.property(anySteps, anySteps, (first, then) => {
+      const earlier = after(first);
+      const later = after(then, earlier);
+      const [old, now] = [modelOf(first), modelOf([...first, ...then])];
+      const differing = [...new Set([...old.keys(), ...now.keys()])].filter(
+        (lease) => JSON.stringify(old.get(lease)) !== JSON.stringify(now.get(lease)),
+      );
+      const expected = new Map(differing.map((lease) => [lease, now.get(lease)]));
+      expect(later.changesSince(earlier)).toEqual(expected);
+      expect(later.sum === earlier.sum).toBe(expected.size === 0);
+    }),
+  );
 });

@@ -1,4 +1,5 @@
 /** What renewing leases leaves behind, and where their times go. */
+import { fail } from 'node:assert';
 import { expect, test } from 'vitest';
 import { livingLease } from '../../../src/kv/leases/lease-draft.ts';
 import { DamagedStateError } from '../../../src/storage/database/storage-error.ts';
@@ -52,7 +53,7 @@ test("the leases' times are in the state's hash, and survive a restart and a bac
   await apply({ type: 'leaseRenew', lease: 1 });
   expect(store.hash).not.toBe(hash);
   await settle(store);
-  const view = store.openView(undefined, 'items') ?? expect.unreachable();
+  const view = store.openView(undefined, 'items') ?? fail('it is missing');
   const entries = await called<readonly Entry[]>((done) => readWhole(view, 1_000, done));
   const backup = new ItemStream('backup', view.slot, ReadableStream.from([entries]));
   const restored = new MemoryDatabase();
@@ -69,7 +70,7 @@ test('a lost timer is damage, and after a recovery its lease ends at its first t
   await expect(open(database)).rejects.toThrow(DamagedStateError);
   const salvaged = await salvageState({
     database,
-    ...(storedMeta(database) ?? expect.unreachable()),
+    ...(storedMeta(database) ?? fail('it is missing')),
   });
   expect(salvaged.leftOut).toEqual([expect.stringContaining('renewals of some leases')]);
   const source = { items: salvaged.items(), meta: salvaged.meta };

@@ -8,7 +8,7 @@ import type { CommandId } from '../../../../src/kv/command-id.ts';
 import type { Fence } from '../../../../src/kv/leases/lease-operations.ts';
 import type { RequestedLifetime } from '../../../../src/kv/lifetime.ts';
 import type { Operation } from '../../../../src/kv/operation.ts';
-import { LOCK_TICKETS } from '../../../../src/levels/gates.ts';
+import { LAZY_QUEUES, LOCK_TICKETS } from '../../../../src/levels/gates.ts';
 import type { WriteOutcome } from '../../../../src/replica/outcomes.ts';
 import type { HeldLock } from '../../../../src/host/watches/lock-waits.ts';
 import type { Choices } from '../choices.ts';
@@ -231,7 +231,9 @@ export class LeaseClient {
         return;
       }
       const givesBack = bytes % 2 === 0;
-      const leave = (): Operation => ({ type: 'lockLeave', name, waiter, givesBack });
+      const hint =
+        (at.host?.briefStatus()?.level ?? 0) >= LAZY_QUEUES ? { position: revision } : {};
+      const leave = (): Operation => ({ type: 'lockLeave', name, waiter, givesBack, ...hint });
       calls.write({ client: number, at, deadlineMs }, leave, (outcome) => {
         if (outcome.type === 'applied' && outcome.answer.type === 'lockHeld') {
           this.#holds(name, outcome.answer);
