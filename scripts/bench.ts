@@ -9,7 +9,7 @@ import { measureCatchUps } from './bench/catch-up.ts';
 import { measureCli } from './bench/cli.ts';
 import { measureRewrites, measureSnapshot } from './bench/compaction.ts';
 import { isFailed } from './bench/daily/costs.ts';
-import { measureDaily } from './bench/daily/daily-work.ts';
+import { measureCold, measureDaily } from './bench/daily/daily-work.ts';
 import { measureDistance } from './bench/daily/distance.ts';
 import { measureWear } from './bench/daily/wear.ts';
 import { measureZones } from './bench/daily/zones.ts';
@@ -31,9 +31,11 @@ import { measureArchive } from './bench/archive.ts';
 import { measureResumed } from './bench/resumed-watches.ts';
 import { type Contestant, fillStore, runRounds } from './bench/rounds.ts';
 import { type Line, linesNamed, type Store, storeOf } from './bench/rows.ts';
+import { expectGroupsWork } from './bench/scheduling-groups.ts';
 import { startSynod } from './bench/synod.ts';
 import { leaderMiB, type System, SYSTEM_NAMES } from './bench/system.ts';
 import type { Memory } from './bench/targets.ts';
+import { warmUp } from './bench/warm-up.ts';
 import { measureStream, measureWatchers } from './bench/watchers.ts';
 import { atExit } from '../src/dev/processes/at-exit.ts';
 
@@ -63,6 +65,8 @@ class Bench {
 
   async #measure(): Promise<void> {
     console.log(environmentText(this.#report));
+    if (this.#wants('calm') && this.#options.calmParts.includes('grouped'))
+      await expectGroupsWork();
     await this.#costs();
     const lines = this.#wants('load') ? linesNamed(this.#options.load) : [];
     const stores = new Set(lines.map(({ row }) => row.store));
@@ -94,7 +98,8 @@ class Bench {
   async #costs(): Promise<void> {
     const directory = join(this.#directory, 'costs');
     const plan = { ...this.#options, programs: this.#programs, directory };
-    if (this.#wants('daily')) this.#report.daily = await measureDaily(plan);
+    if (this.#wants('daily'))
+      this.#report.daily = [...(await measureDaily(plan)), ...(await measureCold(plan))];
     if (this.#wants('zones'))
       this.#report.zones = await measureZones({ ...plan, replicas: REPLICAS });
     if (this.#wants('wear')) this.#report.wear = await measureWear({ ...plan, rows: undefined });
@@ -112,8 +117,9 @@ class Bench {
       if (this.#wants('paging')) report.paging = await measurePaging(systems, options);
       await this.#rounds(contestants, lines);
       if (lines.length > 0) await this.#noteMemory(systems, 'after the rounds');
-      for (const system of systems) {
-        if (this.#wants('restart')) report.restarts.push(await timeFollowerRestarts(system));
+      // Synod comes last, because a restarted replica goes on scrubbing after it is ready.
+      for (const system of systems.toReversed()) {
+        if (this.#wants('restart')) report.restarts.unshift(await timeFollowerRestarts(system));
         if (this.#wants('restart-all'))
           report.restarts.push(...(await timeClusterRestarts(system)));
       }
@@ -132,7 +138,11 @@ class Bench {
     if (samples.some(({ failures }) => failures > 0)) process.exitCode = 1;
   }
 
-  /** Starts Synod and its rival, and fills them. Their data is deleted after the work. */
+  async #warmUp(contestants: readonly Contestant[]): Promise<void> {
+    for (const { system } of contestants) await warmUp(system, this.#options.warmUp);
+  }
+
+  /** Starts Synod and its rival, fills them and warms them up. Their data is deleted after the work. */
   async #withClusters(
     name: string,
     data: Store,
@@ -155,6 +165,7 @@ class Bench {
       await fillStore(etcd);
       contestants.push(etcd);
     }
+    await this.#warmUp(contestants);
     await work(contestants);
     await stopEach(contestants.map(({ system }) => system));
     remove(directory);
@@ -222,6 +233,7 @@ class Bench {
     const keys = this.#options.manyKeys;
     const many = await filledSynod('many keys', directory, { ...usual, keys });
     const few = { ...(await filledSynod('few keys', directory, usual)), isRival: true };
+    await this.#warmUp([many, few]);
     this.#report.manyKeys = await measureManyKeys(many, few, this.#options);
     await stopEach([many.system, few.system]);
   }
@@ -279,6 +291,7 @@ class Bench {
     const settings = { limits: { clientConnections: 2 * watchers } };
     const synod = await startSynod({ replicas: REPLICAS, directory, settings });
     if (this.#wants('watchers')) {
+      await warmUp(synod, this.#options.warmUp);
       this.#report.deliveries = await measureWatchers(synod, watchers);
     }
     if (this.#wants('stream')) {

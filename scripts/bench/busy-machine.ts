@@ -1,7 +1,8 @@
 /**
- * Programs that keep the processors and the disk busy. They are children of this process, as the
- * replicas are, so all have the same session, control group and priority, and Linux schedules them
- * as equals. Each ends by itself when this process is gone, even after SIGKILL.
+ * Programs that keep the processors and the disk busy. They are children of this process, with
+ * its session, control group and priority. So Linux schedules them as equals of the clients, and of
+ * replicas that have no group of their own.
+ * Each ends by itself when this process is gone, even after SIGKILL.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +11,8 @@ import { startChild } from '../../src/dev/processes/child.ts';
 export const BUSY_LOOPS = 24;
 const SYNCED_MIB = 16;
 
-const LOOP = 'while kill -0 $PPID; do n=0; while [ $n -lt 10000 ]; do n=$((n + 1)); done; done';
+export const BUSY_LOOP =
+  'while kill -0 $PPID; do n=0; while [ $n -lt 10000 ]; do n=$((n + 1)); done; done';
 const WRITER = `
   const fs = require('node:fs');
   const [file, parent] = process.argv.slice(1);
@@ -23,7 +25,7 @@ export async function whileBusy<T>(directory: string, work: () => Promise<T>): P
   const options = { output: console.error };
   const children = [
     startChild(process.execPath, ['-e', WRITER, file, String(process.pid)], options),
-    ...Array.from({ length: BUSY_LOOPS }, () => startChild('sh', ['-c', LOOP], options)),
+    ...Array.from({ length: BUSY_LOOPS }, () => startChild('sh', ['-c', BUSY_LOOP], options)),
   ];
   try {
     const result = await work();

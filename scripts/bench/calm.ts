@@ -18,8 +18,11 @@ import {
   type Writer,
   type Written,
 } from './plain-writes.ts';
+import { comeToRest } from './rounds.ts';
+import { expectOwnGroups, IN_OWN_GROUP } from './scheduling-groups.ts';
 import { startSynod } from './synod.ts';
 import type { System, SystemReplica } from './system.ts';
+import { warmUp } from './warm-up.ts';
 
 type Program = 'synod' | 'etcd';
 
@@ -57,7 +60,10 @@ const PARTS: Readonly<Record<CalmPart, { label: string; fault?: Fault; largeEver
   stop: { label: 'leader stopped gracefully', fault: 'ended', largeEveryMs: Infinity },
   transfer: { label: 'leadership transferred', fault: 'transferred', largeEveryMs: Infinity },
   busy: { label: `beside ${BUSY_LOOPS} busy loops`, largeEveryMs: 500 },
+  grouped: { label: `beside ${BUSY_LOOPS} busy loops, in own groups`, largeEveryMs: 500 },
 };
+/** Each of these faults restarts a replica, which undoes its warm-up. */
+const RESTARTING: ReadonlySet<CalmPart> = new Set(['killed', 'stop']);
 
 const BUSY_CLIENTS = 12;
 const WRITE_EVERY_MS = 2;
@@ -89,7 +95,7 @@ export async function measureCalm(
       for (const program of round % 2 === 0 ? programs : programs.toReversed()) {
         const folder = join(directory, `calm-${program}-${part}-${round + 1}`);
         const startedAtMs = performance.now();
-        const result = await measure({ program, part, folder }, options.replicas, observe);
+        const result = await measure({ program, part, folder }, options, observe);
         const seconds = text((performance.now() - startedAtMs) / 1_000);
         console.log(`${rowOf(result).join(' | ')} (measured in ${seconds} s)`);
         for (const cause of causesOf(result)) console.log(cause);
@@ -104,11 +110,12 @@ export async function measureCalm(
 
 async function measure(
   { folder, part, program }: { program: Program; part: CalmPart; folder: string },
-  replicas: number,
+  options: BenchOptions,
   observe: (subject: Subject) => Promise<Observed>,
 ): Promise<CalmResult> {
-  const system = await start(program, replicas, folder, part === 'cut');
+  const system = await start(program, options.replicas, folder, part);
   try {
+    if (part === 'grouped') expectOwnGroups(system.replicas().map(({ child }) => child.pid));
     const writes = new PlainWrites(PARTS[part].largeEveryMs);
     const connect = (): readonly Writer[] => [
       ...system.replicas().map(({ etcdUrl, id }) => grpcWriter(id, etcdUrl)),
@@ -117,6 +124,7 @@ async function measure(
       ),
     ];
     await settle(system, SETTLING_WRITE_MS);
+    if (!RESTARTING.has(part)) await warmUpThrough(connect(), system, options.warmUp);
     const firstTerm = await termOf(system);
     const { counted, pausesMs } = await observe({ system, writes, connect });
     await settle(system, SETTLING_WRITE_MS);
@@ -140,17 +148,33 @@ async function measure(
   }
 }
 
+/** The puts use the ports that the measured writes will use. */
+async function warmUpThrough(
+  writers: readonly Writer[],
+  system: System,
+  writes: number,
+): Promise<void> {
+  await warmUp(system, writes, async (n, key, value) =>
+    writers[n % writers.length]?.put(key, value, AbortSignal.timeout(RECOVERY_LIMIT_MS)),
+  );
+  await Promise.all(writers.map((writer) => writer.close()));
+  await comeToRest(system);
+}
+
 function start(
   program: Program,
   replicas: number,
   directory: string,
-  hasLinks: boolean,
+  part: CalmPart,
 ): Promise<System> {
+  const hasLinks = part === 'cut';
+  const prefix = part === 'grouped' ? IN_OWN_GROUP : [];
   if (program === 'etcd')
-    return startEtcd(replicas, directory, { hasLinks, hasDefaultQuota: true });
+    return startEtcd(replicas, directory, { hasLinks, hasDefaultQuota: true, prefix });
   return startSynod({
     replicas,
     directory,
+    prefix,
     linkHost: hasLinks ? '127.0.0.1' : undefined,
   });
 }

@@ -27,8 +27,7 @@ const STATUS = z.object({
 const RESPONSE = z.object({ header: z.object({ revision: z.coerce.number() }) });
 
 interface Member extends SystemReplica {
-  readonly args: readonly string[];
-  readonly logFile: string;
+  readonly start: () => Child;
   child: Child;
 }
 
@@ -40,12 +39,21 @@ export interface EtcdOptions {
   readonly tls?: TlsFiles | undefined;
   readonly hasDefaultQuota?: boolean;
   readonly flags?: readonly string[];
+  /** Goes before the command of each member. */
+  readonly prefix?: readonly string[];
 }
 
 export async function startEtcd(
   replicas: number,
   directory: string,
-  { delays, flags = [], hasDefaultQuota = false, hasLinks = false, tls }: EtcdOptions = {},
+  {
+    delays,
+    flags = [],
+    hasDefaultQuota = false,
+    hasLinks = false,
+    prefix = [],
+    tls,
+  }: EtcdOptions = {},
 ): Promise<System> {
   mkdirSync(directory, { recursive: true });
   const ports = await freePorts(replicas * 4);
@@ -70,9 +78,9 @@ export async function startEtcd(
     if (tls !== undefined) args.push(...tlsFlags(tls));
     args.push('--initial-cluster', initial.join(','), '--log-level', 'error', ...flags);
     if (!hasDefaultQuota) args.push('--quota-backend-bytes', String(HISTORY_BYTES));
-    const logFile = join(directory, `m${id}.log`);
-    const child = startChild('etcd', args, { output: logFile });
-    return { id, args, clientUrl, etcdUrl: clientUrl, ...(tls && { tlsUrl }), logFile, child };
+    const [program = '', ...rest] = [...prefix, 'etcd', ...args];
+    const start = (): Child => startChild(program, rest, { output: join(directory, `m${id}.log`) });
+    return { id, clientUrl, etcdUrl: clientUrl, ...(tls && { tlsUrl }), start, child: start() };
   });
   const memberIds = new Map<number, string>();
   const system = systemOf(members, links, (id) => memberIds.get(id) ?? '0');
@@ -111,7 +119,7 @@ function systemOf(
       const member = members.find((one) => one.id === id);
       if (member === undefined) throw new Error(`no member ${id}`);
       await member.child.ended;
-      member.child = startChild('etcd', member.args, { output: member.logFile });
+      member.child = member.start();
     },
     ready: async (limitMs) => {
       for (const member of members) {

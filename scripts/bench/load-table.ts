@@ -2,9 +2,11 @@
 import { median } from './latency.ts';
 import { table } from './markdown.ts';
 import { ratiosOf, type Sample, samplesOf } from './rounds.ts';
-import { LINES } from './rows.ts';
+import { LINES, linesNamed } from './rows.ts';
 
 export const API_LABELS = { grpc: 'gRPC', v1: '`/v1`', json: 'JSON' } as const;
+const CEILING_ROWS = ['put-1', 'put-64', 'get-1', 'get-64'];
+const US_PER_S = 1_000_000;
 
 export function loadText(samples: readonly Sample[], own: string, rival: string): string {
   const header = ['', 'API', own, rival, 'ratio (spread)'];
@@ -29,7 +31,21 @@ export function loadText(samples: readonly Sample[], own: string, rival: string)
       ],
     ];
   });
-  return table(header, rows);
+  return [table(header, rows), ...ceilingText(samples)].join('\n\n');
+}
+
+/** Empty unless the main thread was measured in one of its rows. */
+function ceilingText(samples: readonly Sample[]): readonly string[] {
+  const rows = linesNamed(CEILING_ROWS).flatMap(({ api, row }) => {
+    const { own } = samplesOf(samples, row.name, api);
+    const us = median(own.flatMap(({ mainThreadUs }) => mainThreadUs ?? []));
+    if (Number.isNaN(us)) return [];
+    // One client waits for each response, so it cannot keep the thread busy.
+    const ceiling = row.clients === 1 ? '-' : `${figureText(US_PER_S / us)}/s`;
+    return [[row.label, API_LABELS[api], `${figureText(us)} µs`, ceiling]];
+  });
+  const header = ["Synod's leader", 'API', 'main thread', 'ceiling with many cores'];
+  return rows.length === 0 ? [] : [table(header, rows)];
 }
 
 /** The median, the lowest and the highest. */

@@ -13,8 +13,9 @@ import { ResponseReader } from './response-reader.ts';
 export interface LoadSpec extends Omit<RequestSpec, 'host'> {
   readonly url: string;
   readonly clients: number;
-  /** A `fill` ends earlier, when it has put all keys. */
   readonly seconds: number;
+  /** Ends the load earlier, after requests for this many keys. */
+  readonly count?: number;
 }
 
 export interface LoadResult {
@@ -43,7 +44,8 @@ const GRPC_METHODS = {
 const FILL_CLIENTS = 16;
 /** How long the last responses may take. */
 const END_LIMIT_MS = 30_000;
-const FILL_LIMIT_S = 7_200;
+/** For a load that ends by its `count`. */
+export const COUNTED_LIMIT_S = 7_200;
 /** All connections over HTTP read into this, one after the other. */
 const READ_BUFFER = Buffer.alloc(256 * 1024);
 
@@ -53,7 +55,7 @@ export function applyLoad(spec: LoadSpec): Promise<LoadResult> {
 
 /** Puts each key once. `url` speaks etcd's API. */
 export async function fill(url: string, data: Data): Promise<LoadResult> {
-  const spec = { url, clients: FILL_CLIENTS, seconds: FILL_LIMIT_S };
+  const spec = { url, clients: FILL_CLIENTS, seconds: COUNTED_LIMIT_S, count: data.keys };
   const result = await applyLoad({ ...data, ...spec, api: 'grpc', operation: 'fill' });
   if (result.failures === 0 && result.requests >= data.keys) return result;
   throw new Error(`only ${result.requests} of ${data.keys} keys were written at ${url}`);
@@ -72,7 +74,7 @@ class Run {
     this.#spec = spec;
     this.#url = new URL(spec.url);
     this.#nextRequest = requestsOf({ ...spec, host: this.#url.host });
-    this.#requestsLeft = spec.operation === 'fill' ? spec.keys / keysPerRequest(spec) : Infinity;
+    this.#requestsLeft = (spec.count ?? Infinity) / keysPerRequest(spec);
   }
 
   async toEnd(): Promise<LoadResult> {

@@ -5,7 +5,7 @@ import { listOf, oneOf, wholeNumber } from '../../src/process/command-line/optio
 import { parseCommandLine, scriptCommand } from '../../src/process/command-line/program-run.ts';
 import type { StrictCommand } from '../../src/process/command-line/strict-command.ts';
 import { CATCH_UP_PARTS, type CatchUpPlan, DEFAULT_CATCH_UP } from './catch-up.ts';
-import { dailyRows } from './daily/daily-work.ts';
+import { COLD_ROW, dailyRows } from './daily/daily-work.ts';
 import { DISTANCE_ROWS } from './daily/distance.ts';
 import { CHECK_LOADS, type CheckPlan } from './etcdctl-checks.ts';
 import type { ResumePlan } from './resumed-watches.ts';
@@ -56,6 +56,19 @@ const MEASURES_OF_OPTION: Readonly<Record<string, readonly Measure[]>> = {
   load: ['load'],
   quotas: ['load'],
   replicas: ['daily', 'calm'],
+  'warm-up': [
+    'daily',
+    'zones',
+    'distance',
+    'load',
+    'idle',
+    'restart',
+    'restart-all',
+    'paging',
+    'calm',
+    'many',
+    'watchers',
+  ],
   'check-load': ['datascale', 'perf'],
   failovers: ['failover', 'calm'],
   calm: ['calm'],
@@ -75,12 +88,14 @@ const MEASURES_OF_OPTION: Readonly<Record<string, readonly Measure[]>> = {
   rows: ['turns', 'daily', 'zones', 'distance'],
 };
 
-const CALM_PARTS = ['killed', 'frozen', 'cut', 'stop', 'transfer', 'busy'] as const;
+const CALM_PARTS = ['killed', 'frozen', 'cut', 'stop', 'transfer', 'busy', 'grouped'] as const;
 export type CalmPart = (typeof CALM_PARTS)[number];
 
 export interface BenchOptions extends CheckPlan, CatchUpPlan, ResumePlan {
   readonly seconds: number;
   readonly keys: number;
+  /** The number of writes that warm a cluster up. */
+  readonly warmUp: number;
   readonly valueBytes: number;
   /** The names of rows, or of their lines. */
   readonly load: readonly string[];
@@ -123,9 +138,9 @@ interface Flags
   readonly missedMib: number;
 }
 /** Their defaults depend on other options. */
-type Scaled = 'rounds' | 'seconds' | 'keys' | 'failovers';
+type Scaled = 'rounds' | 'seconds' | 'keys' | 'failovers' | 'warmUp';
 
-const QUICK = { rounds: 2, seconds: 2, keys: 10_000, failovers: 3 };
+const QUICK = { rounds: 2, seconds: 2, keys: 10_000, failovers: 3, warmUp: 500 };
 const ABOUT =
   'Measures a cluster of Synod on this machine, and one of etcd under the same load if etcd is ' +
   'installed.';
@@ -170,7 +185,8 @@ function benchCommand(): StrictCommand {
       listOf(oneOf(MEASURES)),
       USUAL_MEASURES,
     )
-    .option('--quick', '2 rounds of 2 s, 10,000 keys, 3 failovers of each kind')
+    .option('--quick', '2 rounds of 2 s, 10,000 keys, 3 failovers of each kind, a warm-up of 500')
+    .option('--warm-up <N>', 'writes and gets before a cluster is measured (default: 15000)', count)
     .option(
       '--rounds <N>',
       'rounds in which the systems take turns (default: 5; 3 for only calm)',
@@ -199,11 +215,15 @@ function benchCommand(): StrictCommand {
     )
     .option(
       '--calm <list>',
-      'parts of "calm"; --rounds and --seconds are for busy, --failovers for the others',
+      'parts of "calm"; --rounds and --seconds are for busy and grouped, --failovers for the others',
       listOf(oneOf(CALM_PARTS)),
       CALM_PARTS,
     )
-    .option('--busy-seconds <N>', 'length of a round of busy (default: --seconds)', count)
+    .option(
+      '--busy-seconds <N>',
+      'length of a round of busy or grouped (default: --seconds)',
+      count,
+    )
     .option('--many-keys <N>', 'number of keys for "many"', count, 10_000_000)
     .option('--rewrite-minutes <N>', 'duration of "rewrites"', count, 30)
     .option(
@@ -293,8 +313,9 @@ function selectsNoRow(
   const daily = measures.some((one) => one === 'daily' || one === 'zones')
     ? Object.keys(dailyRows(replicas))
     : [];
+  const cold = measures.includes('daily') ? [COLD_ROW] : [];
   const distance = measures.includes('distance') ? DISTANCE_ROWS : [];
-  return ![...daily, ...distance].some((row) => rows.test(row));
+  return ![...daily, ...cold, ...distance].some((row) => rows.test(row));
 }
 
 function loadName(text: string): string {
@@ -311,8 +332,8 @@ function patternOf(text: string): RegExp {
 }
 
 function usualFor(measures: readonly Measure[]): Record<Scaled, number> {
-  const keys = 100_000;
+  const sizes = { keys: 100_000, warmUp: 15_000 };
   if (measures.every((one) => one === 'calm'))
-    return { rounds: 3, seconds: 120, keys, failovers: 20 };
-  return { rounds: 5, seconds: 8, keys, failovers: 10 };
+    return { rounds: 3, seconds: 120, ...sizes, failovers: 20 };
+  return { rounds: 5, seconds: 8, ...sizes, failovers: 10 };
 }

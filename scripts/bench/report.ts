@@ -51,7 +51,7 @@ export function environmentText({ environment: on, options }: Report): string {
     `node ${on.node}, etcd ${on.etcd ?? 'not installed'}, commit ${on.commit}, ${on.started}`,
     `${options.rounds} rounds of ${options.seconds} s; peak load: ${options.keys} keys, ` +
       `values of ${options.valueBytes} random bytes, all clients connected to the leader`,
-    `daily work and calm: ${options.replicas} replicas`,
+    `daily work and calm: ${options.replicas} replicas; warm-up: ${options.warmUp} writes`,
   ].join('\n');
 }
 

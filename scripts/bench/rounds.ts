@@ -1,13 +1,13 @@
 /** Puts two systems under the same load, one after the other, for several rounds. */
 import { setTimeout as pause } from 'node:timers/promises';
 
-import { processorSeconds } from '../../test/harness/processes/process-usage.ts';
+import { mainThreadMs, processorSeconds } from '../../test/harness/processes/process-usage.ts';
 import { deleteAll } from './deletion.ts';
-import { applyLoad, fill, type LoadResult } from './load.ts';
+import { applyLoad, COUNTED_LIMIT_S, fill, type LoadResult } from './load.ts';
 import { PortWatchers } from './port-watchers.ts';
 import type { Api, Data } from './requests.ts';
 import type { Line } from './rows.ts';
-import { clusterCpuMs, type System } from './system.ts';
+import { clusterCpuMs, type System, type SystemReplica } from './system.ts';
 
 export interface Contestant {
   readonly label: string;
@@ -24,6 +24,8 @@ export interface Sample extends LoadResult {
   readonly round: number;
   /** CPU time for each request, in microseconds. */
   readonly leaderUs: number;
+  /** Of the leader. Absent for etcd, which works on any of its threads. */
+  readonly mainThreadUs?: number;
   readonly allUs: number;
   readonly generatorUs: number;
 }
@@ -32,13 +34,13 @@ export interface RoundsPlan {
   readonly lines: readonly Line[];
   readonly rounds: number;
   readonly seconds: number;
+  readonly warmUp: number;
 }
 
 interface Heat extends Line {
   readonly contestant: Contestant;
 }
 
-const WARM_UP_S = 2;
 const US_PER_MS = 1_000;
 const US_PER_S = 1_000_000;
 /** A cluster is at rest when it uses at most this share of a core for a step. */
@@ -46,7 +48,7 @@ const REST = { share: 0.3, stepMs: 100, steps: 20 };
 
 export async function runRounds(
   contestants: readonly Contestant[],
-  { lines, rounds, seconds }: RoundsPlan,
+  { lines, rounds, seconds, warmUp }: RoundsPlan,
 ): Promise<readonly Sample[]> {
   const rows = [...new Set(lines.map(({ row }) => row))].map((row) => {
     const apis = lines.filter((line) => line.row === row).map(({ api }) => api);
@@ -56,7 +58,7 @@ export async function runRounds(
       return [...own].map((api): Heat => ({ row, api, contestant }));
     });
   });
-  await warmUp(rows.flat(), Math.min(WARM_UP_S, seconds));
+  await warmUpKinds(rows.flat(), warmUp);
   const samples: Sample[] = [];
   for (let round = 1; round <= rounds; round += 1) {
     // The systems take turns at being measured first.
@@ -69,13 +71,25 @@ export async function runRounds(
   return samples;
 }
 
-/** Sends each kind of request once, with the most clients. */
-async function warmUp(heats: readonly Heat[], seconds: number): Promise<void> {
+/** Sends `count` requests of each kind, with the most clients. A store of fewer keys gets fewer. */
+async function warmUpKinds(heats: readonly Heat[], count: number): Promise<void> {
   const kinds = heats
-    .filter(({ row }) => row.operation !== 'delete' && row.isUnread !== true)
+    .filter(({ row }) => row.isUnread !== true)
     .toSorted((a, b) => a.row.clients - b.row.clients)
     .map((heat) => [`${heat.contestant.label} ${heat.row.operation} ${heat.api}`, heat] as const);
-  for (const heat of new Map(kinds).values()) await measure(heat, seconds);
+  for (const { api, contestant, row } of new Map(kinds).values()) {
+    const { data, system } = contestant;
+    const { clients, operation } = row;
+    if (operation === 'delete' || operation === 'watch') continue;
+    const url = urlOf(await system.leader(), api);
+    const length = { seconds: COUNTED_LIMIT_S, count: Math.min(count, data.keys) };
+    await applyLoad({ ...data, ...length, api, url, clients, operation });
+    await comeToRest(system);
+  }
+}
+
+function urlOf({ clientUrl, etcdUrl }: SystemReplica, api: Api): string {
+  return api === 'v1' ? clientUrl : etcdUrl;
 }
 
 /** The CPU time includes what the cluster still does for the requests after the last one. */
@@ -85,13 +99,17 @@ async function measure(heat: Heat, seconds: number): Promise<Omit<Sample, 'round
   if (row.isUnread === true) await fillStore(heat.contestant);
   const leader = await system.leader();
   const [allMs, leaderS] = [clusterCpuMs(system), processorSeconds(leader.child.pid)];
+  const mainMs = mainThreadMs(leader.child.pid);
   const before = process.cpuUsage();
-  const result = await load(heat, api === 'v1' ? leader.clientUrl : leader.etcdUrl, seconds);
+  const result = await load(heat, urlOf(leader, api), seconds);
   const generator = process.cpuUsage(before);
   await comeToRest(system);
   const costs = {
     allUs: ((clusterCpuMs(system) - allMs) * US_PER_MS) / result.requests,
     leaderUs: ((processorSeconds(leader.child.pid) - leaderS) * US_PER_S) / result.requests,
+    ...(system.name === 'synod' && {
+      mainThreadUs: ((mainThreadMs(leader.child.pid) - mainMs) * US_PER_MS) / result.requests,
+    }),
     generatorUs: (generator.user + generator.system) / result.requests,
   };
   if (row.operation === 'delete') await fillStore(heat.contestant);

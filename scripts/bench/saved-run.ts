@@ -107,6 +107,13 @@ function conditionsOf({ environment, options }: Report): Readonly<Record<string,
   const { cores, etcd = 'none', node, processor } = environment;
   const { against = 'etcd', keys, missedValueBytes, replicas, roundTripMs, valueBytes } = options;
   const systems = options.systems.toSorted().join(',');
-  const sizes = { keys, valueBytes, missedValueBytes, replicas, roundTripMs };
+  const sizes = {
+    keys,
+    valueBytes,
+    missedValueBytes,
+    replicas,
+    roundTripMs,
+    warmUp: options.warmUp,
+  };
   return { processor, cores, node, etcd, against, systems, ...sizes };
 }

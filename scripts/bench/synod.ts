@@ -13,13 +13,22 @@ export interface SynodSystem extends System {
   readonly cluster: ReplicaCluster;
 }
 
-/** Each replica opens both ports. `tls` applies only together with `delays`. */
+const LATE_SCRUB = new URL('./late-scrub.js', import.meta.url).href;
+
+/**
+ * Each replica opens both ports, and puts its second scrub off unless `wrap` is given. `prefix` goes
+ * before its command. `tls` applies only together with `delays`.
+ */
 export async function startSynod(
-  options: ClusterOptions,
+  { prefix = [], ...options }: ClusterOptions & { readonly prefix?: readonly string[] },
   delays?: DelayedLinks,
   tls?: TlsFiles,
 ): Promise<SynodSystem> {
-  const cluster = await ReplicaCluster.create({ ...options, etcd: true });
+  const cluster = await ReplicaCluster.create({
+    wrap: (_, [node = '', ...args]) => [...prefix, node, '--import', LATE_SCRUB, ...args],
+    ...options,
+    etcd: true,
+  });
   if (delays !== undefined) await connectThrough(delays, cluster, options, tls);
   await cluster.start();
   await cluster.leader();

@@ -9,6 +9,7 @@ import { fill } from '../load.ts';
 import { comeToRest } from '../rounds.ts';
 import { startSynod } from '../synod.ts';
 import type { System, SystemName, TlsFiles } from '../system.ts';
+import { times } from '../turns/site.ts';
 import { connectToAll, VALUE_BYTES } from './client.ts';
 import type { Workload } from './workloads.ts';
 
@@ -30,6 +31,7 @@ export interface CostPlan {
   readonly rounds: number;
   readonly seconds: number;
   readonly keys: number;
+  readonly warmUp: number;
   readonly rows: RegExp | undefined;
 }
 
@@ -49,9 +51,11 @@ export interface Setup extends Deployment {
   /** Those of Synod. */
   readonly settings?: object;
   /** Runs once the clusters are filled. */
-  readonly prepare: (systems: readonly System[]) => Promise<void>;
-  /** The length of round 0, which does not count. */
-  readonly warmUpSeconds: number;
+  readonly prepare?: (systems: readonly System[]) => Promise<void>;
+  /** The length of round 0, which does not count. Without it, there is no such round. */
+  readonly trialSeconds?: number;
+  /** The number of the first round that counts, which decides who begins. */
+  readonly firstRound?: number;
 }
 
 /** Starts no cluster unless the plan selects one of the rows. */
@@ -73,9 +77,11 @@ export async function measureRows(
     plain.map(async ([side, system]) => [side, (await setup.guard?.(system)) ?? system] as const),
   );
   const systems = sides.map(([, system]) => system);
-  await setup.prepare(systems);
-  for (let round = 0; round <= plan.rounds; round += 1) {
-    const seconds = round === 0 ? setup.warmUpSeconds : plan.seconds;
+  await setup.prepare?.(systems);
+  const { firstRound = 1, trialSeconds } = setup;
+  const rounds = times(plan.rounds, (n) => ({ round: firstRound + n, seconds: plan.seconds }));
+  if (trialSeconds !== undefined) rounds.unshift({ round: 0, seconds: trialSeconds });
+  for (const { round, seconds } of rounds) {
     for (const [costs, workload] of wanted) {
       for (const [side, system] of round % 2 === 1 ? sides : sides.toReversed()) {
         const ms = await runOn(system, workload, plan.keys, seconds);
@@ -94,7 +100,7 @@ export async function measureRows(
   return wanted.map(([costs]) => costs);
 }
 
-export async function runOn(
+async function runOn(
   system: System,
   workload: Workload,
   keys: number,

@@ -2,6 +2,7 @@
 import { median } from '../latency.ts';
 import { figureText } from '../load-table.ts';
 import { table } from '../markdown.ts';
+import { warmUp } from '../warm-up.ts';
 import {
   cellsOf,
   type CostPlan,
@@ -10,7 +11,6 @@ import {
   measureRows,
   ratiosOf,
   type Rows,
-  runOn,
 } from './costs.ts';
 import {
   busyUpdates,
@@ -23,11 +23,12 @@ import {
   steadyUpdates,
 } from './workloads.ts';
 
-/** The only row that is not part of the mean. */
+/** These two rows are not part of the mean. */
 const RENEWALS = 'CPU per second for lease renewals';
-const WARM_UP_S = 2;
-/** V8 needs this many rounds of updates to optimize a replica's code. */
-const WARM_UP_ROUNDS = 5;
+export const COLD_ROW = 'put at a follower, without warm-up';
+const TRIAL_S = 2;
+/** Filling a cluster with more would warm it up. */
+const COLD_KEYS = 100;
 
 export function dailyRows(replicas: number): Rows {
   return {
@@ -53,13 +54,24 @@ export function measureDaily(
     { ...plan, keys },
     {
       ...deployment,
-      warmUpSeconds: Math.min(WARM_UP_S, seconds),
+      trialSeconds: Math.min(TRIAL_S, seconds),
       prepare: async (systems) => {
-        for (const system of systems)
-          await runOn(system, busyUpdates, keys, WARM_UP_ROUNDS * seconds);
+        for (const system of systems) await warmUp(system, plan.warmUp);
       },
     },
   );
+}
+
+/** Each round has new clusters. */
+export async function measureCold(plan: CostPlan): Promise<readonly Costs[]> {
+  const rows = { [COLD_ROW]: putAt('follower') };
+  const once = { ...plan, keys: COLD_KEYS, rounds: 1 };
+  const rounds: Costs[] = [];
+  for (let firstRound = 1; firstRound <= plan.rounds; firstRound += 1)
+    rounds.push(...(await measureRows(rows, once, { firstRound })));
+  if (rounds.length === 0) return [];
+  const of = (side: 'synod' | 'rival'): number[] => rounds.flatMap((one) => one[side]);
+  return [{ row: COLD_ROW, synod: of('synod'), rival: of('rival') }];
 }
 
 /** The geometric mean of the cost ratios. */
@@ -69,7 +81,7 @@ export function dailyMean(all: readonly Costs[]): number {
 }
 
 function isInMean({ row }: Costs): boolean {
-  return row !== RENEWALS;
+  return row !== RENEWALS && row !== COLD_ROW;
 }
 
 export function dailyText(all: readonly Costs[], rival: string, title = 'daily work'): string {

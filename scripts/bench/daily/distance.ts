@@ -4,20 +4,12 @@ import { LEASE_BY_DEFAULT } from '../../../test/harness/processes/read-leases.ts
 import { DelayedLinks } from '../delayed-links.ts';
 import { ratioText } from '../load-table.ts';
 import { table } from '../markdown.ts';
-import {
-  cellsOf,
-  type CostPlan,
-  type Costs,
-  measureRows,
-  type Rows,
-  runOn,
-  type Setup,
-} from './costs.ts';
+import { warmUp } from '../warm-up.ts';
+import { cellsOf, type CostPlan, type Costs, measureRows, type Rows, type Setup } from './costs.ts';
 import { LeasedFollowers } from './leased-followers.ts';
 import {
   besidePuts,
   besideWriter,
-  busyUpdates,
   eventAtFollower,
   getAt,
   getsAtRandomTimes,
@@ -89,12 +81,10 @@ export async function measureDistance(
     const setup: Setup = {
       delays,
       settings: holders === 0 ? {} : LEASE_BY_DEFAULT,
-      warmUpSeconds: short.seconds / 4,
+      trialSeconds: short.seconds / 4,
       prepare: async (systems) => {
-        for (const system of systems) {
-          await runOn(system, busyUpdates, short.keys, plan.seconds / 2);
-          await leases?.give(system, leaseMs);
-        }
+        for (const system of systems) await warmUp(system, plan.warmUp);
+        for (const system of systems) await leases?.give(system, leaseMs);
         delays.roundTripMs = roundTripMs;
         await sleep(NOTICE_MS);
       },

@@ -46,8 +46,7 @@ export function measureWear(plan: CostPlan): Promise<readonly Costs[]> {
   const quiet = { ...plan, replicas: 1, keys: KEYS, seconds: ROUND_FACTOR * plan.seconds };
   return measureRows(rows, quiet, {
     unit: 'KiB',
-    warmUpSeconds: 1,
-    prepare: async () => undefined,
+    trialSeconds: 1,
   });
 }
 

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 
 const KIB_PER_MIB = 1024;
 const TICKS_PER_SECOND = 100;
+const NS_PER_MS = 1_000_000;
 
 /** The memory of a process that is in RAM now. */
 export function residentMiB(pid: number): number {
@@ -28,6 +29,12 @@ export function processorSeconds(pid: number): number {
   } catch {
     return Number.NaN;
   }
+}
+
+/** The CPU time of the main thread alone. */
+export function mainThreadMs(pid: number): number {
+  const figures = unlessGone(() => readFileSync(`/proc/${pid}/schedstat`, 'utf8'));
+  return Number(figures?.split(' ')[0]) / NS_PER_MS;
 }
 
 /** How often the main thread has gone to sleep, and so had to be woken. */
