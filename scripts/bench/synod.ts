@@ -13,10 +13,8 @@ export interface SynodSystem extends System {
   readonly cluster: ReplicaCluster;
 }
 
-const LATE_SCRUB = new URL('./late-scrub.js', import.meta.url).href;
-
 /**
- * Each replica opens both ports, and puts its second scrub off unless `wrap` is given. `prefix` goes
+ * Each replica opens both ports. Unless `wrap` is given, `prefix` goes
  * before its command. `tls` applies only together with `delays`.
  */
 export async function startSynod(
@@ -25,7 +23,7 @@ export async function startSynod(
   tls?: TlsFiles,
 ): Promise<SynodSystem> {
   const cluster = await ReplicaCluster.create({
-    wrap: (_, [node = '', ...args]) => [...prefix, node, '--import', LATE_SCRUB, ...args],
+    wrap: (_, command) => [...prefix, ...command],
     ...options,
     etcd: true,
   });

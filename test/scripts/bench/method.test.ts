@@ -1,14 +1,9 @@
 /** What keeps the comparison fair, and the rows that show what a warm cluster hides. */
-import { spawnSync } from 'node:child_process';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { transformSync } from 'rolldown/utils';
 import { expect, test } from 'vitest';
 
 import { COLD_ROW, dailyMean } from '../../../scripts/bench/daily/daily-work.ts';
 import { loadText } from '../../../scripts/bench/load-table.ts';
 import { expectGroupsWork, expectOwnGroups } from '../../../scripts/bench/scheduling-groups.ts';
-import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { puts } from './sample-report.ts';
 
 test("the ceiling is the rate that would keep the leader's main thread busy", () => {
@@ -31,24 +26,4 @@ test('the cold cluster is not part of the mean of daily work', () => {
 test.runIf(process.platform === 'linux')('a missing scheduling group is noticed', async () => {
   expect(() => expectOwnGroups([process.pid])).toThrow(/shares its scheduling group|ENOENT/);
   await expect(expectGroupsWork([])).rejects.toThrow('not in effect');
-});
-
-function runWithLateScrub(bundle: string) {
-  const folder = temporaryFolder();
-  const [hook, main] = [join(folder, 'hook.mjs'), join(folder, 'dist/bundle/server.js')];
-  const source = resolve('scripts/bench/late-scrub.ts');
-  writeFileSync(hook, transformSync(source, readFileSync(source, 'utf8')).code);
-  mkdirSync(join(folder, 'dist/bundle'), { recursive: true });
-  writeFileSync(join(folder, 'package.json'), '{ "type": "commonjs" }');
-  writeFileSync(main, bundle);
-  const load = `require(${JSON.stringify(main)})`;
-  return spawnSync(process.execPath, ['--import', hook, '-e', load], { encoding: 'utf8' });
-}
-
-test('a replica puts its second scrub off', () => {
-  const [limits] = /scrub: \{[^}]*\}/.exec(readFileSync('src/replica/limits.ts', 'utf8')) ?? [];
-  const printed = runWithLateScrub(
-    `console.log(JSON.stringify({ ${limits} }, (_, v) => v === Infinity ? 'never' : v))`,
-  );
-  expect(JSON.parse(printed.stdout)).toMatchObject({ scrub: { minPauseMs: 'never' } });
 });
