@@ -65,7 +65,7 @@ test.each<[string, string, CallOptions, string]>([
     'PUT',
     '/v1/kv/a?prv',
     { body: '' },
-    'there is no parameter `prv` (known here: prev, ttl, lease, timeout, trace)',
+    'there is no parameter `prv` (known here: prev, ttl, lease, note, timeout, trace)',
   ],
   ['GET', '/v1/limits?x', {}, 'there is no parameter `x` (this request has no parameters)'],
   ['GET', '/v1/kv?limit=ten', {}, '`limit` must be a whole number from 1 to 10000, not "ten"'],

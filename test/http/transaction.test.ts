@@ -173,7 +173,7 @@ describe('a transaction', () => {
     [
       'another member',
       { then: [], otherwise: [] },
-      '`otherwise` is not a field of the body (known: then, if, else)',
+      '`otherwise` is not a field of the body (known: then, if, else, note)',
     ],
     ['no list', { then: {} }, '`then` must be a list, not an object'],
     ['no action', { then: ['put'] }, '`then[0]` must be an object, not the string "put"'],

@@ -23,6 +23,14 @@ function write(text: string, file = path.join(makePlace(), 'file')): string {
   return file;
 }
 
+/** What arrives until the replica cuts the stream off, which only newer versions of Node report. */
+async function untilCut({ body }: Response): Promise<string> {
+  let text = '';
+  const stream = new WritableStream<string>({ write: (piece) => void (text += piece) });
+  await body?.pipeThrough(new TextDecoderStream()).pipeTo(stream).catch(() => undefined);
+  return text;
+}
+
 async function start(issuers: readonly object[], env: Record<string, string>) {
   const config = write(JSON.stringify({ jwt: { issuers } }));
   const options = { flags: ['--config', config], env };
@@ -64,7 +72,7 @@ test('a replica starts while its issuer is down, warns, and ends a watch with it
   expect((await send(jwt, '/readyz?verbose')).status).toBe(403);
   expect((await send(jwt, '/v1/kv/a', { method: 'PUT', body: '1' })).status).toBe(201);
   const [untilMs, short] = [Date.now() + 3000, jwtFor(3)];
-  expect(await (await send(short, '/v1/watch?prefix=a')).text()).toMatch(/^id: /);
+  expect(await untilCut(await send(short, '/v1/watch?prefix=a'))).toMatch(/^id: /);
   expect(Date.now()).toBeGreaterThanOrEqual(untilMs);
   expect(await statusOf(short)).toBe(401);
   await replica.says('"jwtRefused":"it has expired"');
@@ -92,13 +100,13 @@ test('SIGHUP loads jose with the first issuer, survives a wrong file, and remove
   const modules = readFileSync(loaded, 'utf8');
   expect(modules).not.toBe('');
   expect([await statusOf(jwt), readFileSync(loaded, 'utf8')]).toEqual([200, modules]);
-  const watch = await send(jwt, '/v1/watch?prefix=a');
+  const watch = untilCut(await send(jwt, '/v1/watch?prefix=a'));
   reload({ ...issuer, rules: [], keysFile: write('half a key') });
   await replica.says('keeps its issuers');
   expect(await cluster()).toContain('jwt_not_reloaded');
   expect(await statusOf(jwt)).toBe(200);
   reload({ ...issuer, rules: [] });
-  expect(await watch.text()).toMatch(/^id: /);
+  expect(await watch).toMatch(/^id: /);
   expect(await statusOf(jwt)).toBe(401);
   expect(await cluster()).not.toMatch(/jwt_not_reloaded|restart_needed/);
 });
