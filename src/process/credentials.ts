@@ -129,7 +129,8 @@ export class Credentials {
     this.#files = config;
     this.#restart?.check();
     this.#takeSecrets(secrets);
-    this.#fileVersions = this.#readFileVersions();
+    // A file that changes before its version is read would never look changed, so check again.
+    this.#fileVersions = this.#readFileVersions().finally(() => this.#restart?.check());
     return this.#forEachPort((port) => this.#readCertificate(port));
   }
 
