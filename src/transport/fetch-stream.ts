@@ -10,6 +10,7 @@
  */
 import { Buffer } from 'node:buffer';
 import { Readable } from 'node:stream';
+import type { Allocate } from '../runtime/scratch.ts';
 import { creditFor, MAX_READ_AHEAD_BYTES, type TransportLimits } from './limits.ts';
 import { LineSplitter } from './line-splitter.ts';
 import type { Fetched, OnProgress } from './network.ts';
@@ -23,15 +24,29 @@ export interface FetchStreamOptions<Frame> extends ConnectOptions {
   readonly limits: TransportLimits;
   readonly timers: Timers;
   /** Returns `undefined` for an invalid frame, which ends the stream. */
-  readonly verify: (line: Buffer) => Frame | undefined;
+  readonly verify: (line: Buffer, allocate?: Allocate) => Frame | undefined;
+  /** Whether the memory that `verify` allocates for a frame is reused after the next `take`. */
+  readonly reusesMemory?: boolean;
   readonly onClosed: () => void;
 }
+
+interface Arrived<Frame> {
+  readonly frame: Frame;
+  readonly bytes: number;
+  readonly memory: readonly Buffer[];
+}
+
+/** Frames differ a little in size, so their memory is rounded up to a multiple of this. */
+const MEMORY_STEP_BYTES = 64 * 1024;
 
 export class FetchStream<Frame> {
   readonly #options: FetchStreamOptions<Frame>;
   readonly #body = new Readable({ read: () => {} });
   readonly #splitter = new LineSplitter();
-  readonly #frames: { readonly frame: Frame; readonly bytes: number }[] = [];
+  readonly #frames: Arrived<Frame>[] = [];
+  /** The memory of the frame that was taken last, and that of earlier ones, which is free. */
+  #lent: readonly Buffer[] = [];
+  readonly #spare: Buffer[] = [];
   readonly #silence: SilenceTimer;
   readonly #abort: () => void;
   #taker: { readonly done: Fetched<Frame>; readonly onProgress: OnProgress } | undefined;
@@ -69,6 +84,8 @@ export class FetchStream<Frame> {
   /** Calls `done` asynchronously with the next frame, or with `undefined` if the stream failed. */
   take(done: Fetched<Frame>, onProgress: OnProgress): void {
     this.#taker = { done, onProgress };
+    this.#spare.push(...this.#lent);
+    this.#lent = [];
     this.#silence.restart();
     const { lastPeriod, period, total } = this.#taken;
     const ahead = Math.min(MAX_READ_AHEAD_BYTES, Math.max(1, period, lastPeriod));
@@ -88,14 +105,16 @@ export class FetchStream<Frame> {
   }
 
   #onData(piece: Buffer): void {
-    const { limits, verify } = this.#options;
+    const { limits, reusesMemory, verify } = this.#options;
     this.#silence.restart();
     const onLine = (line: Buffer): boolean => {
       if (line.length === 0) return true;
       const sent = this.#frames.reduce((sum, { bytes }) => sum + bytes, this.#taken.total);
-      const frame = sent < this.#credit ? verify(line) : undefined;
+      const memory: Buffer[] = [];
+      const allocate = reusesMemory ? (bytes: number) => this.#allocate(bytes, memory) : undefined;
+      const frame = sent < this.#credit ? verify(line, allocate) : undefined;
       if (frame === undefined) this.#disconnect();
-      else this.#frames.push({ frame, bytes: creditFor(line.length + 1) });
+      else this.#frames.push({ frame, bytes: creditFor(line.length + 1), memory });
       return this.#isConnected;
     };
     if (!this.#splitter.push(piece, () => limits.lineBytes, onLine)) this.#disconnect();
@@ -103,12 +122,21 @@ export class FetchStream<Frame> {
     else if (this.#isConnected && this.#taker?.onProgress() === false) this.close();
   }
 
+  #allocate(bytes: number, memory: Buffer[]): Buffer {
+    const spare = this.#spare.pop();
+    const size = Math.ceil(bytes / MEMORY_STEP_BYTES) * MEMORY_STEP_BYTES;
+    const buffer = spare !== undefined && spare.length >= bytes ? spare : Buffer.allocUnsafe(size);
+    memory.push(buffer);
+    return buffer.subarray(0, bytes);
+  }
+
   #planDelivery(): void {
     const taker = this.#taker;
     if (taker === undefined || (this.#isConnected && this.#frames.length === 0)) return;
     this.#taker = undefined;
     this.#delivery = setImmediate(() => {
-      const { bytes = 0, frame } = this.#frames.shift() ?? {};
+      const { bytes = 0, frame, memory = [] } = this.#frames.shift() ?? {};
+      this.#lent = memory;
       this.#taken.total += bytes;
       this.#taken.period += bytes;
       taker.done(frame, this.#frames.length > 0);

@@ -135,8 +135,9 @@ export class MessageSigner {
     line: Buffer,
     parse: (body: unknown) => Body,
     checkReplay?: ReplayCheck,
+    allocate?: Allocate,
   ): VerifiedMessage<Body> | RefusalReason {
-    const verified = this.#keys.verify(line, this.#bodyMacs);
+    const verified = this.#keys.verify(line, this.#bodyMacs, allocate);
     if (typeof verified === 'string') return verified;
     const { frame, key } = verified;
     try {

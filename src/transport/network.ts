@@ -115,7 +115,7 @@ export interface Network {
     done: Fetched<ChosenResponse>,
     onProgress?: OnProgress,
   ): void;
-  /** Like `fetchChosen`, but fetches one chunk of a snapshot. */
+  /** Like `fetchChosen`, for one chunk of a snapshot. Its bytes are valid until the next call. */
   fetchSnapshot(
     to: ReplicaId,
     request: SnapshotRequest,

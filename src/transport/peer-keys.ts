@@ -17,6 +17,7 @@
 import type { Buffer } from 'node:buffer';
 import type { KeyObject } from 'node:crypto';
 import type { ReplicaId } from '../paxos/ballot.ts';
+import type { Allocate } from '../runtime/scratch.ts';
 import type { BodyMacs } from './body-macs.ts';
 import { type Envelope, macKey, olderMacKeys, verifyFrame } from './signed-frame.ts';
 import type { RefusalReason } from './refusal.ts';
@@ -114,9 +115,10 @@ export class PeerKeys {
   verify(
     line: Buffer,
     bodyMacs: BodyMacs,
+    allocate?: Allocate,
   ): { readonly frame: Envelope; readonly key: KeyObject } | RefusalReason {
     for (const key of this.#accepted) {
-      const frame = verifyFrame(key, line, bodyMacs);
+      const frame = verifyFrame(key, line, bodyMacs, allocate);
       if (typeof frame !== 'string') return { frame, key };
       if (frame !== 'badMac') return frame;
     }

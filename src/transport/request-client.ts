@@ -4,6 +4,7 @@
  */
 import { Buffer } from 'node:buffer';
 import { randomBytes } from 'node:crypto';
+import type { Allocate } from '../runtime/scratch.ts';
 import { assert } from '../paxos/assert.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { FetchStream } from './fetch-stream.ts';
@@ -134,7 +135,8 @@ export class RequestClient<Request, Response> {
       ...this.#options,
       url: new URL(stream.path, peer.peerUrl),
       line: this.#sign(peer, nonce, wanted),
-      verify: (line) => this.#verify(line, peer.id),
+      reusesMemory: stream.reusesMemory === true,
+      verify: (line, allocate) => this.#verify(line, peer.id, allocate),
       onClosed: () => this.#inProgress.delete(stop),
     });
     this.#inProgress.add(stop);
@@ -150,9 +152,9 @@ export class RequestClient<Request, Response> {
     return this.#options.signer.signBody(peer.id, this.#kind.type, body);
   }
 
-  #verify(line: Buffer, peer: ReplicaId): Verified | undefined {
+  #verify(line: Buffer, peer: ReplicaId, allocate?: Allocate): Verified | undefined {
     const { signer, counters } = this.#options;
-    const received = signer.verifyAs(line, (body) => body);
+    const received = signer.verifyAs(line, (body) => body, undefined, allocate);
     if (typeof received !== 'string' && received.frame.from === peer) return received;
     counters.count(typeof received === 'string' ? received : 'senderChanged');
     return undefined;

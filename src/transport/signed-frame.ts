@@ -23,6 +23,7 @@ import {
 } from 'node:crypto';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Incarnation } from '../paxos/membership.ts';
+import type { Allocate } from '../runtime/scratch.ts';
 import { BODY_MAC_CHARS, BodyMacs } from './body-macs.ts';
 import { MAX_REPLICA_ID } from './limits.ts';
 import type { TimelineReport, KnownWrites } from './network.ts';
@@ -149,21 +150,23 @@ export function verifyFrame(
   key: KeyObject,
   line: Buffer,
   bodyMacs = new BodyMacs(),
+  allocate?: Allocate,
 ): Envelope | RefusalReason {
   const frameEnd = line.length - 1;
   if (frameEnd <= SIGNED_AT || line[frameEnd] !== CLOSING_BRACE) return 'badFrame';
   const start = line.toString('latin1', 0, SIGNED_AT);
   if (!start.startsWith(MAC_START)) return 'badFrame';
-  if (start.endsWith(BODY_MAC_START)) return verifyInTwoParts(key, line, bodyMacs);
+  if (start.endsWith(BODY_MAC_START)) return verifyInTwoParts(key, line, bodyMacs, allocate);
   if (!start.endsWith(FRAME_START)) return 'badFrame';
   if (!isSignedUpTo(key, line, frameEnd)) return 'badMac';
-  return parseEnvelope(line.subarray(SIGNED_AT, frameEnd));
+  return parseEnvelope(line.subarray(SIGNED_AT, frameEnd), allocate);
 }
 
 function verifyInTwoParts(
   key: KeyObject,
   line: Buffer,
   bodyMacs: BodyMacs,
+  allocate: Allocate | undefined,
 ): Envelope | RefusalReason {
   const head = line.toString('latin1', SIGNED_AT, MAX_FRAMING_BYTES);
   const headEnd = head.indexOf(BODY_START);
@@ -173,7 +176,10 @@ function verifyInTwoParts(
   if (line[line.length - 2] !== CLOSING_BRACE) return 'badFrame';
   const bodyMac = head.slice(0, BODY_MAC_CHARS);
   if (!bodyMacs.isValid(key, bodyMac, line.subarray(bodyAt, -2))) return 'badMac';
-  return parseEnvelope(line.subarray(SIGNED_AT + BODY_MAC_CHARS + FRAME_START.length, -1));
+  return parseEnvelope(
+    line.subarray(SIGNED_AT + BODY_MAC_CHARS + FRAME_START.length, -1),
+    allocate,
+  );
 }
 
 function isSignedUpTo(key: KeyObject, line: Buffer, end: number): boolean {
@@ -194,9 +200,9 @@ const ENVELOPE_FIELDS = [
 ] as const;
 const OPTIONAL_FIELDS = ['lineage', 'majority', 'once'] as const;
 
-function parseEnvelope(frame: Buffer): Envelope | RefusalReason {
+function parseEnvelope(frame: Buffer, allocate: Allocate | undefined): Envelope | RefusalReason {
   try {
-    const value: unknown = parseLongCommand(frame) ?? JSON.parse(frame.toString());
+    const value: unknown = parseLongCommand(frame, allocate) ?? JSON.parse(frame.toString());
     if (!hasOurVersion(value)) return 'badVersion';
     const fields = exactFields(value, ENVELOPE_FIELDS, OPTIONAL_FIELDS);
     return {

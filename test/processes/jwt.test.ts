@@ -27,7 +27,10 @@ function write(text: string, file = path.join(makePlace(), 'file')): string {
 async function untilCut({ body }: Response): Promise<string> {
   let text = '';
   const stream = new WritableStream<string>({ write: (piece) => void (text += piece) });
-  await body?.pipeThrough(new TextDecoderStream()).pipeTo(stream).catch(() => undefined);
+  await body
+    ?.pipeThrough(new TextDecoderStream())
+    .pipeTo(stream)
+    .catch(() => undefined);
   return text;
 }
 

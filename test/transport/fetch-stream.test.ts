@@ -1,6 +1,7 @@
 /** Catching up over real connections: read-ahead and its bound, and timeouts on silence. */
 import { Buffer } from 'node:buffer';
 import { connect, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { Links } from '../../src/dev/links/links.ts';
 import { FETCH_STREAMS } from '../../src/levels/gates.ts';
@@ -11,7 +12,7 @@ import {
   type TransportLimits,
 } from '../../src/transport/limits.ts';
 import { encodeFetch } from '../../src/transport/messages/chosen-messages.ts';
-import type { OnProgress } from '../../src/transport/network.ts';
+import type { OnProgress, SnapshotResponse } from '../../src/transport/network.ts';
 import { CHOSEN_STREAM_PATH, STREAM_TYPE } from '../../src/transport/routes.ts';
 import { SYSTEM_TIMERS, type Timers } from '../../src/transport/timers.ts';
 import { until } from '../support/until.ts';
@@ -172,6 +173,33 @@ test('each chunk of a streamed snapshot continues after the last key of the one 
   }
   expect(asked).toEqual([[], [0, 1], [1, 1]]);
   expect(fetches).toHaveLength(1);
+});
+
+test('a streamed snapshot reuses its memory, but not before the next chunk is asked for', async () => {
+  const { one, two } = await pair();
+  const [id, chunks] = ['a'.repeat(32), 200];
+  const recordsOf = (index: number) =>
+    encodeRecords([[Buffer.of(index), Buffer.alloc(SLOT_BYTES + index, index)]]);
+  two.serveSnapshot = (_from, { index }, done) => {
+    const totals = index === chunks - 1 ? { records: chunks, bytes: 1 } : undefined;
+    const records = recordsOf(index);
+    done({ type: 'snapshotChunk', id, slot: 5, index, records, digest: id.slice(16), totals });
+  };
+  const memory = new Set<ArrayBufferLike>();
+  for (let index = 0; index < chunks; index += 1) {
+    const place =
+      index === 0 ? { id: '', after: Buffer.of() } : { id, after: Buffer.of(index - 1) };
+    const request = { epoch: 1, above: 0, index, maxBytes: 2 * SLOT_BYTES, ...place };
+    const response = await new Promise<SnapshotResponse | undefined>((done) =>
+      one.network.fetchSnapshot(2, request, done),
+    );
+    if (response?.type !== 'snapshotChunk') throw new Error(`chunk ${index} did not arrive`);
+    // Later chunks arrive meanwhile.
+    await sleep(1);
+    expect(Buffer.compare(response.records, recordsOf(index))).toBe(0);
+    memory.add(response.records.buffer);
+  }
+  expect(memory.size).toBeLessThanOrEqual(MAX_READ_AHEAD_BYTES / FRAME_BYTES + 2);
 });
 
 test.each([4, 5])('at level %i, a fetch ends on silence and not on duration', async (level) => {

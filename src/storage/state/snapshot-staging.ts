@@ -178,7 +178,8 @@ export class Staging {
       bytes: bytes + bytesOf(entries),
       metaBytes: isMeta ? key.length + (value?.length ?? 0) : 0,
       digest,
-      after: key ?? this.#progress.after,
+      // A copy, because the chunk's memory is reused.
+      after: key === undefined ? this.#progress.after : Buffer.from(key),
     };
   }
 }

@@ -3,7 +3,8 @@
  * nearly all peer traffic, so they are base64-decoded straight from the frame, and only the
  * surrounding JSON is parsed. The result matches `JSON.parse`, except for the decoded commands.
  */
-import { Buffer } from 'node:buffer';
+import type { Buffer } from 'node:buffer';
+import { type Allocate, allocateNew } from '../../runtime/scratch.ts';
 import { BASE64_SLICE_BYTES, base64Length } from './json-checks.ts';
 import { MAX_LINEAGE_BYTES } from './lineage-json.ts';
 
@@ -71,13 +72,16 @@ const FORWARD: Shape = {
 const CATCH_UP = /^\{"type":"(chosenSlots|snapshotChunk)"/;
 const CLOSING_BRACE = 0x7d;
 
-/** Parses a frame with a large command. Returns `undefined` for others, which may be valid too. */
-export function parseLongCommand(frame: Buffer): unknown {
+/**
+ * Parses a frame with a large command. Returns `undefined` for others, which may be valid too.
+ * `allocate` provides the memory for the data of a catch-up.
+ */
+export function parseLongCommand(frame: Buffer, allocate?: Allocate): unknown {
   if (frame.length < MIN_FRAME_BYTES) return undefined;
   const envelope = ENVELOPE.exec(frame.toString('latin1', 0, MAX_START_BYTES + MAX_LINEAGE_BYTES));
   if (envelope === null) return undefined;
   const text = frame.subarray(envelope[0].length);
-  const body = parseBody(text, ACCEPT) ?? parseBody(text, FORWARD) ?? parseCatchUp(text);
+  const body = parseBody(text, ACCEPT) ?? parseBody(text, FORWARD) ?? parseCatchUp(text, allocate);
   return body === undefined ? undefined : frameOf(envelope, body);
 }
 
@@ -90,7 +94,7 @@ function parseBody(text: Buffer, shape: Shape): object | undefined {
 }
 
 /** Replaces each long base64 string by a placeholder, which `JSON.parse` turns into its bytes. */
-function parseCatchUp(text: Buffer): unknown {
+function parseCatchUp(text: Buffer, allocate: Allocate | undefined): unknown {
   const type = CATCH_UP.exec(text.toString('latin1', 0, MAX_END_BYTES))?.[1];
   // Give up on JSON with backslashes: an escape could hide a quote or imitate our placeholders.
   if (type === undefined || text.includes('\\') || text.at(-1) !== CLOSING_BRACE) return undefined;
@@ -102,7 +106,8 @@ function parseCatchUp(text: Buffer): unknown {
     const from = at + start.length;
     const end = text.indexOf('"', from);
     if (end === -1) return undefined;
-    const bytes = end - from < MIN_FRAME_BYTES ? undefined : decodeBase64(text.subarray(from, end));
+    const bytes =
+      end - from < MIN_FRAME_BYTES ? undefined : decodeBase64(text.subarray(from, end), allocate);
     if (bytes !== undefined) {
       json += `${text.toString('utf8', copied, from)}\\n${from}`;
       decoded.set(`\n${from}`, bytes);
@@ -138,11 +143,11 @@ function frameOf(envelope: RegExpExecArray, body: unknown): object {
  * checked here: it skips invalid characters (so the result is too short), accepts `-` and `_`, and
  * ignores spare bits at the end.
  */
-function decodeBase64(text: Buffer): Buffer | undefined {
+function decodeBase64(text: Buffer, allocate = allocateNew): Buffer | undefined {
   if (text.length % 4 !== 0 || text.includes('-') || text.includes('_')) return undefined;
   const last = text.subarray(-4).toString('latin1');
   const padding = last.endsWith('==') ? 2 : Number(last.endsWith('='));
-  const bytes = Buffer.allocUnsafe((text.length / 4) * 3 - padding);
+  const bytes = allocate((text.length / 4) * 3 - padding);
   let at = 0;
   for (let from = 0; from < text.length; from += SLICE_LETTERS) {
     at += bytes.write(text.toString('latin1', from, from + SLICE_LETTERS), at, 'base64');

@@ -25,6 +25,8 @@ export interface RequestKind<Request, Response> {
   /** Present if the responses can be streamed (fetch-stream.ts). */
   readonly stream?: {
     readonly path: string;
+    /** Set if the bytes of a response are valid only until the next one is asked for. */
+    readonly reusesMemory?: true;
     /** The request that follows this response; `undefined` if the response is the last. */
     next(request: Request, response: Response): Request | undefined;
   };

@@ -79,6 +79,7 @@ export const SNAPSHOT: RequestKind<SnapshotRequest, SnapshotResponse> = {
   },
   stream: {
     path: SNAPSHOT_STREAM_PATH,
+    reusesMemory: true,
     next(request, response) {
       if (response.type !== 'snapshotChunk' || response.totals !== undefined) return undefined;
       const after = lastKeyOf(response.records);

@@ -3,6 +3,7 @@
  * reordered, and directed links are cut. Connections close when the process at one end dies. The
  * product's own `PeerDirectory` decides at both ends which replicas may talk to each other.
  */
+import { Buffer } from 'node:buffer';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { Incarnation } from '../../../../src/paxos/membership.ts';
 import { mayOvertake } from '../../../../src/transport/heartbeat-lane.ts';
@@ -164,6 +165,13 @@ export class SimulatedNetwork {
 
   /** The network as one life of one replica sees it. */
   portOf(from: ReplicaId, directory: PeerDirectory): Network {
+    // The real network reuses a chunk's memory once the next chunk is asked for.
+    let lent: Uint8Array | undefined;
+    const lend = (answer: SnapshotResponse | undefined): SnapshotResponse | undefined => {
+      if (answer?.type !== 'snapshotChunk') return answer;
+      lent = Buffer.from(answer.records);
+      return { ...answer, records: lent };
+    };
     return {
       send: (to, message) => this.#send(from, to, message, directory),
       fetchChosen: (to, request, done, onProgress) => {
@@ -171,10 +179,11 @@ export class SimulatedNetwork {
         this.#ask(from, to, { ...asked, onProgress }, directory);
       },
       fetchSnapshot: (to, request, done, onProgress) => {
+        lent?.fill(0xa5);
         // Nothing is read ahead here, but some chunks share a flush as if it were.
         const hasNext = directory.knowsFetchStreams(to) && request.index % 4 > 1;
         const arrived = (answer: SnapshotResponse | undefined): void =>
-          done(this.link(to, from).chunkOf(answer), hasNext);
+          done(lend(this.link(to, from).chunkOf(answer)), hasNext);
         this.#ask(from, to, { ...snapshotChunkRequest(request, arrived), onProgress }, directory);
       },
       isReceiving: (peer) => this.link(peer, from).bandwidth.isStreamBusy,
