@@ -83,7 +83,7 @@ interface Pass {
 }
 
 /** The scrub takes the pieces of this many ticks at once, because waking up costs more than verifying. */
-const TICKS_AT_ONCE = 16;
+export const TICKS_AT_ONCE = 16;
 /** The fraction of the startup wait that must pass before the scrub's throughput is estimated. */
 const SAMPLE_SHARE = 0.1;
 /** How often to check, between two passes, whether the next one is due. */

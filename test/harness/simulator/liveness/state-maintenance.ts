@@ -1,4 +1,5 @@
 /** L2 for the states: in a healthy cluster, every move, checkpoint and cleaning comes to an end. */
+import { TICKS_AT_ONCE } from '../../../../src/repair/scrub.ts';
 import { check } from '../ghost/invariant.ts';
 import { idsOf, isReady } from '../replica/replica-status.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
@@ -9,6 +10,8 @@ const MAX_FLUSH_TICKS = 10;
 const MIN_STEP_BYTES = 300;
 /** To copy the records of a slot, to delete the old ones, and to clean. */
 const FLUSHES_PER_SLOT = 4;
+/** A slot's keys, their history and its responses. */
+const RECORDS_PER_SLOT = 4;
 
 export function checkMaintenanceEnds(world: HealedWorld, withinMs: number): void {
   const { ghost, plan, probes, replicas, runWhile, time } = world;
@@ -18,7 +21,10 @@ export function checkMaintenanceEnds(world: HealedWorld, withinMs: number): void
     Math.min(plan.moveStepBytes, plan.engine.workBytes) < MIN_STEP_BYTES;
   if (plan.keepsOldState || isSlow) return;
   const flushesMs = FLUSHES_PER_SLOT * ghost.chosen.size * (flushMs + tickMs);
-  const untilMs = time.nowMs() + withinMs + flushesMs;
+  // A migration waits until the scrub has counted the keys, which may take one record at a time.
+  const records = plan.limits.scrub.pieceBytes < MIN_STEP_BYTES ? RECORDS_PER_SLOT : 0;
+  const countingMs = records * ghost.chosen.size * TICKS_AT_ONCE * tickMs;
+  const untilMs = time.nowMs() + withinMs + countingMs + flushesMs;
   let busy = replicas.filter(isBusy);
   if (busy.length > 0) probes.reached('maintenanceEnded');
   runWhile(() => {
