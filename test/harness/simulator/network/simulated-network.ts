@@ -3,7 +3,6 @@
  * reordered, and directed links are cut. Connections close when the process at one end dies. The
  * product's own `PeerDirectory` decides at both ends which replicas may talk to each other.
  */
-import { Buffer } from 'node:buffer';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { Incarnation } from '../../../../src/paxos/membership.ts';
 import { mayOvertake } from '../../../../src/transport/heartbeat-lane.ts';
@@ -169,7 +168,7 @@ export class SimulatedNetwork {
     let lent: Uint8Array | undefined;
     const lend = (answer: SnapshotResponse | undefined): SnapshotResponse | undefined => {
       if (answer?.type !== 'snapshotChunk') return answer;
-      lent = Buffer.from(answer.records);
+      lent = new Uint8Array(answer.records);
       return { ...answer, records: lent };
     };
     return {
