@@ -58,7 +58,9 @@ export function withMeantCommand(
   const common = takeCommonOptions(own, program);
   const meant = [...translate(own), ...common, ...words.slice(end)];
   try {
-    if (readCommandLine(program, meant).command === program) return error;
+    const { command } = readCommandLine(program, meant);
+    // A standalone command would take the common options for settings, and refuse them later.
+    if (command === program || (command.isStandalone && common.length > 0)) return error;
   } catch (refusal) {
     if (refusal instanceof UsageError) return error;
     throw refusal;

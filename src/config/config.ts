@@ -47,9 +47,12 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
   if (collected.type !== 'settings') return collected;
   const parsed = consistentConfigSchema.safeParse(collected.settings);
   if (!parsed.success) {
-    const problems = parsed.error.issues.flatMap((issue) =>
-      describeIssue(issue, collected.originOf(issue.path)),
-    );
+    const problems = parsed.error.issues.flatMap((issue) => {
+      const path = issue.path.map(String);
+      // Timings all have defaults, which can contradict the timings that are given.
+      const isDefault = path[0] === 'timing' && !hasSetting(collected.settings, path);
+      return describeIssue(issue, isDefault ? ' (the default)' : collected.originOf(path));
+    });
     return { type: 'refused', problems };
   }
   const isGiven = (path: readonly string[]): boolean => hasSetting(collected.settings, path);

@@ -114,6 +114,7 @@ test.each([
   'get none',
   'put k a b',
   'setex k',
+  '--json serve --check',
 ])('synod %s gets no suggestion', async (line) =>
   expect((await typed(line)).stderr).not.toContain('try:'),
 );

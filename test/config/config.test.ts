@@ -292,7 +292,11 @@ describe('an invalid setting is refused by its name', () => {
     ],
     ['quorum too large', { file: { ...GOOD, quorums: { phase1: 1, phase2: 4 } } }, /^quorums/],
     ['half a quorum', { argv: ['--quorums-phase1=2'] }, /^quorums.*both phase1 and phase2/],
-    ['late heartbeat', { argv: ['--timing-heartbeat-ms=150'] }, /^timing\.leaderTimeoutMs/],
+    [
+      'late heartbeat',
+      { argv: ['--timing-heartbeat-ms=150'] },
+      /^timing\.leaderTimeoutMs \(the default\)/,
+    ],
     [
       'snapshots too slow',
       { argv: ['--limits-snapshot-bytes-per-second=1000'] },
