@@ -246,7 +246,7 @@ export class Housekeeping {
     this.#diskProbe.tick(nowMs);
     this.#options.expiry.tick(nowMs);
     this.#options.responseExpiry.tick(nowMs);
-    this.#options.tokenExpiry.tick(nowMs);
+    this.#options.idleTime.tick(nowMs);
     this.#options.accessBootstrap.tick();
     if (nowMs - this.#sweptAtMs >= limits.requestSweepMs) this.#sweep(nowMs);
     if (nowMs - this.#statusSentAtMs >= limits.statusMs - limits.tickMs / 2) {

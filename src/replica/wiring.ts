@@ -29,7 +29,7 @@ import { Promotion } from './membership/promotion.ts';
 import { RollCalls } from './membership/roll-calls.ts';
 import { Proposer, type ProposerOptions } from './writes/proposer.ts';
 import { ResponseExpiry } from './writes/response-expiry.ts';
-import { TokenExpiry } from './writes/token-expiry.ts';
+import { IdleTime } from './writes/idle-time.ts';
 import { ReadRoute } from './reads/read-route.ts';
 import type { ReplicaOptions } from './replica-options.ts';
 import { SpaceRecovery } from './capacity/space-recovery.ts';
@@ -193,7 +193,7 @@ export function wireMembership(
 export interface LeaderWrites {
   readonly expiry: Expiry;
   readonly responseExpiry: ResponseExpiry;
-  readonly tokenExpiry: TokenExpiry;
+  readonly idleTime: IdleTime;
   readonly accessBootstrap: AccessBootstrap;
 }
 
@@ -202,10 +202,11 @@ export function wireLeaderWrites(
   uses: { readonly loop: Loop; readonly access: () => AccessState; readonly write: Write },
 ): LeaderWrites {
   const given = { hasAdminToken: false, ...options, ...uses };
+  const expiry = new Expiry(given);
   return {
-    expiry: new Expiry(given),
+    expiry,
     responseExpiry: new ResponseExpiry(given),
-    tokenExpiry: new TokenExpiry(given),
+    idleTime: new IdleTime({ ...given, expiry }),
     accessBootstrap: new AccessBootstrap(given),
   };
 }

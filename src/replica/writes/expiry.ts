@@ -40,6 +40,11 @@ export class Expiry {
     this.#options = options;
   }
 
+  /** At the leader: whether a key or a lease may be yet to expire. */
+  get isWaiting(): boolean {
+    return Math.min(this.#nextMs, this.#options.store.timers.nextMs) < NEVER;
+  }
+
   /** Brings the next expiry time forward if the written system key schedules an earlier one. */
   wrote(key: Key): void {
     if (!isDueKey(key) || this.#options.store.itemToReplace(key) === undefined) return;

@@ -35,6 +35,48 @@ function cutOff(world: CalmWorld, id: number): void {
   world.network.cut(others.flatMap((other) => [[id, other] as const, [other, id] as const]));
 }
 
+describe('an idle cluster', () => {
+  const TTL_MS = 200_000;
+
+  test.each([
+    ['a key', () => expiring('a', TTL_MS)],
+    [
+      'a lease',
+      (world: CalmWorld): Operation => {
+        answer(world, world.leader, { type: 'leaseGrant', ttlMs: TTL_MS, lease: 7 });
+        const lifetime = { type: 'lease', lease: 7 } as const;
+        return {
+          type: 'put',
+          key: 'a',
+          value: Uint8Array.of(1),
+          contentType: '',
+          prev: false,
+          lifetime,
+        };
+      },
+    ],
+  ])('gives %s back at most a minute when all replicas restart', (_, operation) => {
+    const world = new CalmWorld(3).start();
+    answer(world, world.leader, operation(world));
+    world.runMs(170_000);
+    for (const replica of world.replicas) replica.crash();
+    world.start();
+    world.runMs(TTL_MS - 170_000);
+    expect(has(world, world.leader, 'a')).toBe(true);
+    world.runMs(60_000);
+    expect(has(world, world.leader, 'a')).toBe(false);
+  });
+
+  test('writes nothing once nothing is left to expire', () => {
+    const world = new CalmWorld(3).start();
+    answer(world, world.leader, expiring('a', 300));
+    world.runMs(1_000);
+    const before = world.host(1).store.appliedUpTo;
+    world.runMs(130_000);
+    expect(world.host(1).store.appliedUpTo).toBe(before);
+  });
+});
+
 describe('a key with a TTL', () => {
   test('is deleted on all replicas soon after it is due, and not before', () => {
     const world = new CalmWorld(3).start();

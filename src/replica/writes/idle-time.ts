@@ -1,39 +1,44 @@
 /**
- * Makes tokens expire in an idle cluster. Replicas judge a token by the time of their last applied
- * slot (kv/access/token-secrets.ts), so the leader proposes an empty command when one is due.
+ * Logs the time of an idle cluster, with an empty command. Replicas judge a token by the time of
+ * their last applied slot (kv/access/token-secrets.ts), so the leader proposes one when a token is
+ * due. It also does so now and then while a token, a lease or a key is yet to expire.
  */
 import type { AccessState } from '../../kv/access/access-records.ts';
 import { nextExpiryMs } from '../../kv/access/token-secrets.ts';
 import type { Expire } from '../../kv/leases/lease-operations.ts';
+import { TEAMS } from '../../levels/gates.ts';
 import { isSame } from '../../paxos/ballot.ts';
+import { levelOf } from '../../paxos/cluster-level.ts';
 import { peekClusterTimeMs } from '../../paxos/leadership/cluster-time.ts';
 import type { State } from '../../storage/state/state.ts';
 import type { Loop } from '../loop.ts';
 import type { WriteOptions } from '../outcomes.ts';
+import type { Expiry } from './expiry.ts';
 
-export interface TokenExpiryOptions {
+export interface IdleTimeOptions {
   readonly loop: Pick<Loop, 'core'>;
   readonly store: Pick<State, 'ballot' | 'timeMs'>;
   readonly access: () => AccessState;
+  readonly expiry: Pick<Expiry, 'isWaiting'>;
   readonly write: (expire: Expire, options: WriteOptions, done: () => void) => void;
 }
 
 /** Timeout of an `Expire` command. The leader then checks again what is due. */
 const EXPIRE_MS = 5_000;
 /**
- * How often an idle cluster logs its time while a token is yet to expire. After a restart of all
- * replicas, time continues from the last slot, so a token would regain all the idle time.
+ * After a restore, or a restart of all replicas, time continues from the last slot. So this is the
+ * most idle time that a token, a lease or a key regains.
  */
 const SAVE_TIME_MS = 60_000;
 
-export class TokenExpiry {
-  readonly #options: TokenExpiryOptions;
+export class IdleTime {
+  readonly #options: IdleTimeOptions;
   /** The tokens from which `#nextMs` was computed. */
   #tokens: AccessState['tokens'] | undefined;
   #nextMs = Infinity;
   #isBusy = false;
 
-  constructor(options: TokenExpiryOptions) {
+  constructor(options: IdleTimeOptions) {
     this.#options = options;
   }
 
@@ -50,12 +55,15 @@ export class TokenExpiry {
   }
 
   #dueMs(): number {
-    const { tokens } = this.#options.access();
-    const { timeMs } = this.#options.store;
+    const { access, expiry, loop, store } = this.#options;
+    const [{ tokens }, { timeMs }] = [access(), store];
     if (tokens !== this.#tokens || this.#nextMs <= timeMs) {
       this.#tokens = tokens;
       this.#nextMs = nextExpiryMs(tokens, timeMs);
     }
-    return this.#nextMs === Infinity ? Infinity : Math.min(this.#nextMs, timeMs + SAVE_TIME_MS);
+    // Older levels have no empty commands.
+    const hasLifetimes = expiry.isWaiting && levelOf(loop.core.membership) >= TEAMS;
+    if (this.#nextMs === Infinity && !hasLifetimes) return Infinity;
+    return Math.min(this.#nextMs, timeMs + SAVE_TIME_MS);
   }
 }
