@@ -175,11 +175,12 @@ test('each chunk of a streamed snapshot continues after the last key of the one 
   expect(fetches).toHaveLength(1);
 });
 
+const recordsOf = (index: number) =>
+  encodeRecords([[Buffer.of(index), Buffer.alloc(SLOT_BYTES + index, index)]]);
+
 test('a streamed snapshot reuses its memory, but not before the next chunk is asked for', async () => {
   const { one, two } = await pair();
   const [id, chunks] = ['a'.repeat(32), 200];
-  const recordsOf = (index: number) =>
-    encodeRecords([[Buffer.of(index), Buffer.alloc(SLOT_BYTES + index, index)]]);
   two.serveSnapshot = (_from, { index }, done) => {
     const totals = index === chunks - 1 ? { records: chunks, bytes: 1 } : undefined;
     const records = recordsOf(index);
