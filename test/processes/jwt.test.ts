@@ -1,6 +1,7 @@
 /** A real replica with an issuer: the start, SIGHUP, warnings, and the real clock. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { fetch, type RequestInit, type Response } from 'undici';
 import { expect, test } from 'vitest';
 import { passesProbe } from '../../src/dev/processes/replica-status.ts';
 import { jwksOf, SETTINGS, SigningKey, SUBJECT } from '../api/jwt/issuer.ts';
@@ -23,14 +24,13 @@ function write(text: string, file = path.join(makePlace(), 'file')): string {
   return file;
 }
 
-/** What arrives until the replica cuts the stream off, which only newer versions of Node report. */
+/** What arrives until the replica cuts the stream off. The `fetch` of Node 20 would not report a cut. */
 async function untilCut({ body }: Response): Promise<string> {
   let text = '';
-  const stream = new WritableStream<string>({ write: (piece) => void (text += piece) });
-  await body
-    ?.pipeThrough(new TextDecoderStream())
-    .pipeTo(stream)
-    .catch(() => undefined);
+  const read = async (): Promise<void> => {
+    for await (const piece of body ?? []) text += Buffer.from(piece).toString();
+  };
+  await expect(read()).rejects.toThrow('terminated');
   return text;
 }
 
