@@ -41,8 +41,11 @@ export async function completeWith(
   program: StrictCommand,
   words: readonly string[],
 ): Promise<void> {
-  await program.commands.find((one) => one.name() === words[2])?.loadDetails?.();
+  const command = program.commands.find((one) => one.name() === words[2]);
+  await command?.loadDetails?.();
   const completion = await completionOf(program);
+  // A command such as `serve` refuses the common options.
+  if (command?.isStandalone === true) completion.options.clear();
   await offerKeys(completion, words);
   completion.parse(words.slice(2));
 }

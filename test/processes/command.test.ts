@@ -449,6 +449,16 @@ describe('what every command does', () => {
     expect(await command().output('complete', '--', 'get', 'comp')).toContain('complete/me');
     expect(await command().output('complete', '--', 'get', '--me')).toContain('--meta');
   });
+
+  test.each([
+    ['get', true],
+    ['serve', false],
+    ['init', false],
+  ])('completion offers the common options only where they work: %s', async (name, isOffered) => {
+    const offered = await command().output('complete', '--', name, '--');
+    expect(offered).toContain('--help\t');
+    expect(offered.includes('--timeout\t')).toBe(isOffered);
+  });
 });
 
 test('a write without a response is reported as unknown, with the way to find out', async () => {
