@@ -155,6 +155,8 @@ export class Forks {
     const { epochFrom, membership } = this.#options.core();
     if (this.#lineage === undefined || membership.epoch === FIRST_EPOCH) return undefined;
     if (memberOf(membership, peer) === undefined) return undefined;
+    // After a restart, the log is replayed up to that stop. A shorter lineage would look forked.
+    if (this.#lineage.slot < epochFrom - 1) return undefined;
     return { lineage: lineageFor(this.#lineage, 0), hasMajority: this.#hasMajority(epochFrom - 1) };
   }
 

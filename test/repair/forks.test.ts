@@ -30,8 +30,7 @@ const OURS = lineageAfter(undefined, 1, noop(1));
 const THEIRS = lineageAfter(undefined, 1, noop(2));
 
 /** Replica 1 of three, which hears its peers at the given times. */
-function replica() {
-  const core = new Cores({ replicas: 3 }).core(1);
+function replica(core = new Cores({ replicas: 3 }).core(1)) {
   const seen = { nowMs: 0, losses: 0, alarms: 0 };
   const forks = new Forks({
     self: 1,
@@ -102,4 +101,19 @@ test('a claim begins anew after a silence', () => {
   const { hear, seen } = replica();
   hear(2, 'claim', 0, 2 * VALID_MS);
   expect(seen.losses).toBe(0);
+});
+
+test('a replica that is still replaying its log does not look like a fork to an earlier epoch', () => {
+  const first = new Cores({ replicas: 3 }).core(1);
+  const membership = { ...first.membership, epoch: 2, level: 7 };
+  const { forks } = replica({ ...first, membership, epochFrom: 4 });
+  const peer = replica({ ...first, learner: { ...first.learner, chosenUpTo: 2 } });
+  peer.forks.chosen(2, noop(1));
+  const verdict = () => peer.forks.judgeEpoch(2, 2, forks.epochReportFor(2)).type;
+  expect(verdict()).toBe('compatible');
+  forks.chosen(2, noop(1));
+  expect(verdict()).toBe('compatible');
+  forks.chosen(3, { type: 'stop', timeMs: 0, membership });
+  expect([verdict(), peer.seen.alarms]).toEqual(['compatible', 0]);
+  expect(forks.epochReportFor(2)?.lineage.slot).toBe(3);
 });
