@@ -7,7 +7,8 @@
  *
  * Retention ends when the peer has caught up, or has shown no progress for `idleMs`. Until the peer
  * has installed the snapshot, this timeout is at least as long as the transfer took, because the
- * peer first rereads the whole snapshot.
+ * peer first rereads the whole snapshot. If that is still too short, the peer needs another
+ * snapshot, so the timeout doubles each time until the peer makes it.
  */
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
@@ -36,9 +37,14 @@ interface LearnerProgress {
   readonly catchUp: Pick<CoreState['catchUp'], 'peersChosenUpTo'>;
 }
 
+/** The most that the time for installing a snapshot is multiplied by. */
+const MAX_PATIENCE = 32;
+
 export class LogHolds {
   readonly #idleMs: number;
   readonly #holds = new Map<ReplicaId, Hold>();
+  /** The factor on the timeout of each peer that did not install its last snapshot in time. */
+  readonly #patience = new Map<ReplicaId, number>();
 
   constructor(idleMs: number) {
     this.#idleMs = idleMs;
@@ -62,9 +68,10 @@ export class LogHolds {
     const { peersChosenUpTo } = core.catchUp;
     let lowest: Slot | undefined;
     for (const [peer, hold] of this.#holds) {
-      this.#follow(hold, peersChosenUpTo.get(peer) ?? 0, nowMs);
+      const chosenUpTo = peersChosenUpTo.get(peer) ?? 0;
+      this.#follow(hold, chosenUpTo, nowMs);
       const hasCaughtUp = hold.goal !== undefined && hold.slot >= hold.goal;
-      if (hasCaughtUp || this.#isIdle(hold, nowMs)) this.#holds.delete(peer);
+      if (hasCaughtUp || this.#isIdle(peer, hold, nowMs)) this.#end(peer, hold, chosenUpTo);
       else lowest = Math.min(lowest ?? hold.slot, hold.slot);
       hold.goal = hasStarted(hold) ? appliedUpTo : undefined;
     }
@@ -77,9 +84,17 @@ export class LogHolds {
     hold.usedAtMs = nowMs;
   }
 
-  #isIdle(hold: Hold, nowMs: number): boolean {
-    const transferMs = hasStarted(hold) ? 0 : hold.usedAtMs - hold.sinceMs;
-    return nowMs - hold.usedAtMs >= Math.max(this.#idleMs, transferMs);
+  #isIdle(peer: ReplicaId, hold: Hold, nowMs: number): boolean {
+    const idleMs = nowMs - hold.usedAtMs;
+    if (hasStarted(hold)) return idleMs >= this.#idleMs;
+    const installMs = Math.max(this.#idleMs, hold.usedAtMs - hold.sinceMs);
+    return idleMs >= installMs * (this.#patience.get(peer) ?? 1);
+  }
+
+  #end(peer: ReplicaId, hold: Hold, chosenUpTo: Slot): void {
+    this.#holds.delete(peer);
+    if (hasStarted(hold) || chosenUpTo === hold.stateSlot) this.#patience.delete(peer);
+    else this.#patience.set(peer, Math.min(MAX_PATIENCE, 2 * (this.#patience.get(peer) ?? 1)));
   }
 }
 

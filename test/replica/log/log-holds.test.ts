@@ -28,6 +28,14 @@ function lowest(nowMs: number): number | undefined {
   return holds.lowest(core(), nowMs);
 }
 
+/** How long the log is kept for a peer that fetches this snapshot, and then makes no progress. */
+function waitedMs(stateSlot: number): number {
+  sent(PEER, stateSlot, 0);
+  let nowMs = 0;
+  while (lowest(nowMs) !== undefined) nowMs += 10;
+  return nowMs;
+}
+
 describe('a hold', () => {
   test('starts at the slot of the state, even if that is the last slot', () => {
     expect(lowest(0)).toBeUndefined();
@@ -80,6 +88,20 @@ describe('a hold', () => {
     for (let nowMs = 0; nowMs <= 1_000; nowMs += 50) sent(PEER, 500, nowMs);
     expect(lowest(1_999)).toBe(500);
     expect(lowest(2_000)).toBeUndefined();
+  });
+
+  test('waits twice as long after each snapshot that its peer did not install in time', () => {
+    const waits = [500, 600, 700, 800, 900, 910, 920].map((slot) => waitedMs(slot));
+    expect(waits).toEqual([100, 200, 400, 800, 1_600, 3_200, 3_200]);
+    sent(PEER, 930, 0);
+    peersChosenUpTo.set(PEER, 931);
+    expect([lowest(0), lowest(IDLE_MS)]).toEqual([931, undefined]);
+    expect(waitedMs(950)).toBe(IDLE_MS);
+  });
+
+  test('does not wait longer for a peer that only had no later slot to fetch', () => {
+    peersChosenUpTo.set(PEER, 500);
+    expect([waitedMs(500), waitedMs(600)]).toEqual([IDLE_MS, IDLE_MS]);
   });
 
   test('waits only for the idle time once its peer has started on the state', () => {
