@@ -131,7 +131,8 @@ export function drawLeases(
  * A replica that has installed a snapshot is silent until it has read through the state. If that
  * takes longer than the leader waits, and the log keeps nothing for this replica, the first slot of
  * each new leader makes the next snapshot necessary, and a quorum that needs the replica never
- * settles. The default settings keep such a log, so these worlds do too.
+ * settles. The same happens if its records come one by one, because the roll calls for a suspect
+ * keep adding slots meanwhile. The default settings keep such a log, so these worlds do too.
  */
 export function drawCompaction(
   random: Random,
@@ -161,7 +162,8 @@ export function drawCompaction(
   };
   if (!isTiny) return { ...drawn, logMargins: DEFAULT_REPLICA_LIMITS.logMargins };
   const isSilentForLong = 2 * drawn.scrub.waitMs > patienceMs;
-  const heldBytes = isSilentForLong ? UNBOUNDED : margins.heldBytes;
+  const fetchesForLong = drawn.snapshots.chunkBytes === 1;
+  const heldBytes = isSilentForLong || fetchesForLong ? UNBOUNDED : margins.heldBytes;
   return { ...drawn, logMargins: { ...margins, heldBytes } };
 }
 
