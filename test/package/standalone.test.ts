@@ -82,7 +82,7 @@ test("a minimal Debian without Node runs the guide's cluster, and bad files chan
   writeFileSync(path.join(folder, 'operator.sh'), ON_DEBIAN);
   const script = `
     mkdir operator changes work
-    mount -t overlay overlay operator -o "lowerdir=$SYSTEM_ROOT,upperdir=changes,workdir=work"
+    mount -t overlay overlay operator -o "xino=on,lowerdir=$SYSTEM_ROOT,upperdir=changes,workdir=work"
     for place in /dev /proc "$FOLDER"; do mount --bind -o X-mount.mkdir $place operator$place; done
     chroot operator sh -euxc 'cd "$FOLDER"; PATH=$FOLDER/bin:/usr/sbin:/usr/bin; . ./operator.sh'
     eventually logged 10.0.0.1 synod-backup verified >&2`;

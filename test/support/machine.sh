@@ -55,7 +55,8 @@ boot() {
 
 # The machine may read the kernel's settings, but can change neither them nor the clock.
 inside() {
-  mount -t overlay overlay "$place/root" -o "lowerdir=$SYSTEM_ROOT,upperdir=$mounted/changes,workdir=$mounted/work"
+  # Without xino, a folder gets a new inode number when it leaves the kernel's cache, and tar fails.
+  mount -t overlay overlay "$place/root" -o "xino=on,lowerdir=$SYSTEM_ROOT,upperdir=$mounted/changes,workdir=$mounted/work"
   cd "$place/root"
   if [ -n "$NODE_PREFIX" ]; then
     for part in bin lib; do mount --bind -o ro,X-mount.mkdir "$NODE_PREFIX/$part" "opt/node/$part"; done

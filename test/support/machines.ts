@@ -19,7 +19,7 @@ const TRIAL = `
   cd /mnt
   truncate -s 8M disk; mkfs.ext4 -qF disk; mkdir mounted; mount -o loop disk mounted
   mkdir mounted/new mounted/work
-  mount -t overlay overlay /srv -o lowerdir=/srv,upperdir=mounted/new,workdir=mounted/work`;
+  mount -t overlay overlay /srv -o xino=on,lowerdir=/srv,upperdir=mounted/new,workdir=mounted/work`;
 
 const PROGRAMS = {
   ssh: `
