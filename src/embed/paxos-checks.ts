@@ -55,7 +55,7 @@ const MESSAGES: Shapes<Message['type']> = {
   leaseReturned: { epoch: COUNT },
   handOver: IN_BALLOT,
   takeOver: IN_BALLOT,
-  status: { epoch: COUNT },
+  status: { epoch: COUNT, chosenUpTo: COUNT },
   epochEnded: { epoch: COUNT },
 };
 

@@ -16,7 +16,7 @@ import {
 import type { Effect as CoreEffect, Input as CoreInput, LogRecord } from '../paxos/effects.ts';
 import { canPropose } from '../paxos/phase2.ts';
 import { majorities, MAX_MEMBERS, type Membership } from '../paxos/membership.ts';
-import type { Message } from '../paxos/messages.ts';
+import type { Message, Status } from '../paxos/messages.ts';
 import { checkPaxosOptions, checkRecord, inputCheckOf } from './paxos-checks.ts';
 
 export type { Ballot, Command, LogRecord, Message, ReplicaId, Slot };
@@ -51,9 +51,13 @@ export interface PaxosOptions {
   readonly trimmedUpTo?: Slot;
 }
 
+/** How often a replica tells its peers how far it has got. */
+const STATUS_TICKS = 20;
+
 export class Paxos {
   readonly #core: CoreState;
   readonly #checkInput: (input: unknown) => void;
+  #ticks = 0;
 
   constructor(options: PaxosOptions) {
     checkPaxosOptions(options);
@@ -97,8 +101,35 @@ export class Paxos {
       throw new Error('this replica cannot propose now: check canPropose first');
     }
     const whole = input.type === 'tick' ? { ...input, diskStalled: false } : input;
-    return step(this.#core, 0, whole).filter((effect) => effect.type !== 'epochEnded');
+    const effects = step(this.#core, 0, whole).filter((effect) => effect.type !== 'epochEnded');
+    if (input.type !== 'tick') return effects;
+    this.#ticks += 1;
+    return this.#ticks % STATUS_TICKS === 0 ? [...effects, ...sendStatus(this.#core)] : effects;
   }
+}
+
+/**
+ * The core leaves status messages to its driver. Without them, a leader would never learn that
+ * slots are chosen which its peers have trimmed, because they do not vote for those again.
+ */
+function sendStatus({ acceptor, learner, membership, self }: CoreState): Effect[] {
+  const message: Status = {
+    type: 'status',
+    epoch: membership.epoch,
+    promised: acceptor.promised,
+    chosenUpTo: learner.chosenUpTo,
+    appliedUpTo: learner.appliedUpTo,
+    floor: acceptor.floor,
+    // Only the server reads the rest.
+    stateHash: '',
+    revision: 0,
+    version: '',
+    suspect: false,
+    disk: 'ok',
+    known: [],
+  };
+  const peers = membership.members.filter(({ id }) => id !== self);
+  return peers.map(({ id }) => ({ type: 'send', to: id, message, after: 0 }));
 }
 
 function isId(id: number): boolean {

@@ -120,6 +120,30 @@ function runWorld(seed: number, seen: Set<string>): void {
   }
 }
 
+test('a leader catches up if all its peers have trimmed the slots that it proposes again', () => {
+  const withVote = { members: MEMBERS, records: [accepted] };
+  const withSnapshot = { members: MEMBERS, records: [], appliedUpTo: 1, trimmedUpTo: 1 };
+  const cores = new Map([1, 2].map((self) => [self, new Paxos({ self, ...withVote })]));
+  const fetchers = new Set<number>();
+  let leader = 0;
+  for (let tick = 0; tick < 500; tick += 1) {
+    const queue = MEMBERS.map((id): [number, Input] => [id, { type: 'tick' }]);
+    for (const [at, input] of queue) {
+      for (const effect of cores.get(at)?.step(input) ?? []) {
+        if (effect.type === 'fetch') fetchers.add(at);
+        if (effect.type === 'send')
+          queue.push([effect.to, { type: 'message', from: at, message: effect.message }]);
+        if (effect.type !== 'roleChanged' || effect.role !== 'leader' || leader !== 0) continue;
+        // Right after its promise, the follower installs a snapshot of replica 3, which returns.
+        leader = at;
+        for (const self of MEMBERS)
+          if (self !== leader) cores.set(self, new Paxos({ self, ...withSnapshot }));
+      }
+    }
+  }
+  expect([...fetchers]).toEqual([leader]);
+});
+
 test('mistakes of the driver are refused', () => {
   expect(() => new Paxos({ self: 4, members: MEMBERS })).toThrow('include self');
   const core = new Paxos({ self: 1, members: MEMBERS });
@@ -128,8 +152,8 @@ test('mistakes of the driver are refused', () => {
 });
 
 const ballot = { round: 1, leader: 2 };
-const command = { type: 'batch', timeMs: 0, bytes: Buffer.of(1) };
-const accepted = { type: 'accepted', epoch: 1, slot: 1, ballot, command };
+const command = { type: 'batch', timeMs: 0, bytes: Buffer.of(1) } as const;
+const accepted = { type: 'accepted', epoch: 1, slot: 1, ballot, command } as const;
 const throughJson = (value: unknown) => JSON.parse(JSON.stringify(value));
 
 test.each([

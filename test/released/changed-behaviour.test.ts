@@ -107,6 +107,7 @@
  * - Renewing a lease or a lock made a revision (test/replica/state/renewals.test.ts).
  * - Streams and plain text named no charset (test/http).
  * - `systemctl restart` returned before the replica served (test/package/package-servers.test.ts).
+ * - A leader of `synod/paxos` waited forever for votes on trimmed slots (test/embed/paxos.test.ts).
  */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
