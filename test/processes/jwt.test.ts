@@ -1,8 +1,8 @@
 /** A real replica with an issuer: the start, SIGHUP, warnings, and the real clock. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { fetch, type RequestInit, type Response } from 'undici';
-import { expect, test } from 'vitest';
+import { Agent, fetch, type RequestInit, type Response } from 'undici';
+import { expect, onTestFinished, test } from 'vitest';
 import { passesProbe } from '../../src/dev/processes/replica-status.ts';
 import { jwksOf, SETTINGS, SigningKey, SUBJECT } from '../api/jwt/issuer.ts';
 import { serveKeys } from '../api/jwt/key-server.ts';
@@ -24,7 +24,7 @@ function write(text: string, file = path.join(makePlace(), 'file')): string {
   return file;
 }
 
-/** What arrives until the replica cuts the stream off. The `fetch` of Node 20 would not report a cut. */
+/** What arrives until the replica cuts the stream off. */
 async function untilCut({ body }: Response): Promise<string> {
   let text = '';
   const read = async (): Promise<void> => {
@@ -39,9 +39,12 @@ async function start(issuers: readonly object[], env: Record<string, string>) {
   const options = { flags: ['--config', config], env };
   const replica = new SingleReplica(makeFolder(), await freeBasePort(), options);
   await eventually(() => passesProbe(replica.clientUrl));
+  // The global dispatcher may be that of Node 20, which does not report a stream that was cut off.
+  const dispatcher = new Agent();
+  onTestFinished(() => dispatcher.destroy());
   const send = (token: string, route: string, init: RequestInit = {}) => {
     const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
-    return fetch(replica.clientUrl + route, { headers, ...init });
+    return fetch(replica.clientUrl + route, { dispatcher, headers, ...init });
   };
   const body = JSON.stringify({ name: 'web', rules: [{ allow: 'write', keys: '' }] });
   await send(ADMIN, '/v1/access/tokens', { method: 'POST', body });
