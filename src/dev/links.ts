@@ -10,7 +10,7 @@ import {
 } from '../process/command-line/program-run.ts';
 import { StrictOption } from '../process/command-line/strict-command.ts';
 import { UsageError } from '../process/exit-status.ts';
-import { linksRequestSchema } from './links/link-rules.ts';
+import { linksRequestSchema, type LinkTable, linkTableSchema } from './links/link-rules.ts';
 import { LinkService } from './links/link-service.ts';
 import { Links } from './links/links.ts';
 import type { LinkTarget } from './links/relay.ts';
@@ -21,6 +21,7 @@ interface LinksOptions {
   readonly door: string;
   readonly host: string;
   readonly link?: readonly string[];
+  readonly rules?: string;
 }
 
 const SOCKET = 'links.sock';
@@ -39,6 +40,7 @@ const command = scriptCommand(
     `folder for the control socket, ${SOCKET}; whoever can write there controls the links`,
   )
   .option('--host <host>', 'address on which the links listen', '127.0.0.1')
+  .option('--rules <json>', 'rules that apply from the first message on, as "links" in a request')
   .addOption(linkOption.repeatable());
 const askCommand = command
   .command('ask <json>')
@@ -51,12 +53,27 @@ function parseLink(text: string): LinkTarget {
   return { id: Number(id), before: Number(before), host, port: Number(port) };
 }
 
-async function serve(folder: string, host: string, targets: readonly LinkTarget[]): Promise<void> {
+function parseRules(text = '[]'): LinkTable {
+  try {
+    return linkTableSchema.parse(JSON.parse(text));
+  } catch {
+    throw new UsageError('--rules: must be a JSON list like "links" in the response to "show"');
+  }
+}
+
+async function serve(
+  folder: string,
+  host: string,
+  targets: readonly LinkTarget[],
+  rules: LinkTable,
+): Promise<void> {
   const links = await Links.open({ host, targets });
   const service = new LinkService(
     links,
     targets.map(({ id }) => id),
   );
+  const { message, ok } = service.answer({ do: 'set', links: rules });
+  if (!ok) throw new UsageError(`--rules: ${message}`);
   const socket = await listenAt({ folder, socket: SOCKET }, async (request) =>
     service.answer(linksRequestSchema.parse(request)),
   );
@@ -90,6 +107,7 @@ await runProgram('links', () => {
     door: folder,
     host,
     link = [],
+    rules,
   } = parseCommandLine(command, process.argv.slice(2)).opts<LinksOptions>();
   const [request] = askCommand.args;
   if (request !== undefined) {
@@ -97,7 +115,7 @@ await runProgram('links', () => {
     return ask(folder, request);
   }
   if (link.length === 0) command.error('--link is missing');
-  return serve(folder, host, link.map(parseLink));
+  return serve(folder, host, link.map(parseLink), parseRules(rules));
 });
 // Exit explicitly after a failure, or ports already listening would keep the process alive.
 if (process.exitCode !== undefined) process.exit();

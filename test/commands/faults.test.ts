@@ -33,10 +33,12 @@ test('a partition survives a crash of the links, which stay in place until heal'
   const after = await waitFor(
     async () => {
       const now = await links();
-      return now?.links?.length === 4 && now.pid !== before?.pid ? now : undefined;
+      return now?.pid === before?.pid ? undefined : now;
     },
     { what: 'links that were reopened', limitMs: LIMIT_MS },
   );
+  // Their first response already has the rules, or the partition would have healed for a moment.
+  expect(after.links).toHaveLength(4);
   expect(after.links).toEqual(before?.links);
   expect([await put(Number(old), 'c'), noted()]).toEqual([503, true]);
 

@@ -92,7 +92,8 @@ export class LinksProcess {
       '--link',
       `${id}=${linkPort}:127.0.0.1:${peerPort}`,
     ]);
-    this.#child = startChild(process.execPath, [MAIN, '--door', folder, ...links], {
+    const rules = ['--rules', JSON.stringify(this.#table)];
+    this.#child = startChild(process.execPath, [MAIN, '--door', folder, ...links, ...rules], {
       detached: true,
       output: (line) => {
         this.#lastLine = line;
@@ -106,14 +107,7 @@ export class LinksProcess {
     this.#child = undefined;
     if (!this.#isOpen) return;
     this.#options.onEvent(`the links ended unexpectedly (${status}); reopening them`);
-    this.#timer = setTimeout(() => this.#reopen(), BACK_OFF_MS);
-  }
-
-  #reopen(): void {
-    this.#start();
-    poll(OPEN_MS, () => this.show())
-      .then((shown) => (shown === undefined ? undefined : this.set(this.#table)))
-      .catch((error: unknown) => this.#options.onEvent(`links: ${String(error)}`));
+    this.#timer = setTimeout(() => this.#start(), BACK_OFF_MS);
   }
 
   async #ask(request: LinksRequest): Promise<LinksResponse | undefined> {
