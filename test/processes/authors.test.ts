@@ -44,7 +44,8 @@ test('both ports name their writers, also after a restart and in a snapshot', as
   const { admin, cluster } = await layOut(3, SMALL);
   for (const replica of cluster.replicas) replica.start();
   const [first, lost] = [cluster.replica(1), cluster.replica(3)];
-  await eventually(async () => (await admin.auth.status()).enabled);
+  for (const { clientUrl } of cluster.replicas)
+    await eventually(async () => (await connect(clientUrl, PATIENT).auth.status()).enabled);
   await lost.kill();
   const auth = { username: 'admin', password: ADMIN };
   const root = new Etcd3({ hosts: first.etcdUrl, auth });
