@@ -70,9 +70,11 @@ describe.skipIf(!canWatchJobs)('no worker is left', () => {
 
   test('when synod is killed', async () => {
     const job = await startJob(url(), ['lock', 'killed'], ESCAPES);
+    expect(stateOf(job.worker)).not.toBe('');
     process.kill(job.pid, 'SIGKILL');
     await eventually(() => stateOf(job.worker) === '', 'the end of the worker');
-    expect(stateOf(job.pid)).toBe('');
+    // A killed process closes its pipes before it is gone, so the worker can end first.
+    await eventually(() => stateOf(job.pid) === '', 'the end of synod');
   });
 
   test('when synod is killed just as the program starts', async () => {
