@@ -2,7 +2,7 @@
  * `npm run simulate`: runs simulated clusters on all processors, one for each seed. Exits with 1 if
  * one violates an invariant, after printing the command that replays it and a smaller version.
  */
-import { unreachable } from '../src/paxos/assert.ts';
+import { unreachable } from '../src/runtime/assert.ts';
 import { runProgram } from '../src/process/command-line/program-run.ts';
 import { runBackups } from '../test/harness/simulator/command/backups.ts';
 import { runMany } from '../test/harness/simulator/command/many.ts';

@@ -32,8 +32,8 @@ import { maxConnectionsOf } from './config/connection-limit.ts';
 import { memoryWarningsAtStart } from './config/memory-warnings.ts';
 import { closePorts, exitInTime, killLater } from './process/forced-exit.ts';
 import type { Embedding } from './process/server-loader.ts';
-import type { Server } from './server.ts';
-import type { ServerOptions } from './server-parts.ts';
+import type { Server } from './server/server.ts';
+import type { ServerOptions } from './server/parts.ts';
 import { loadXxh64 } from './storage/xxh64.ts';
 import { ServiceStatus } from './process/service-status.ts';
 
@@ -48,6 +48,7 @@ const NO_REOPENING =
 
 /** The web UI's folder, next to the folder of the bundle. */
 const PAGE_FOLDER = fileURLToPath(new URL('../ui', import.meta.url));
+const BATCH_THREAD = new URL('storage/database/batch-thread.js', import.meta.url);
 
 const packageSchema = z.object({ version: z.string() });
 
@@ -137,7 +138,7 @@ async function run(
   await jwts.use(read.issuers);
   // Loaded only now, because a check of the configuration needs neither.
   const { openLog } = await import('./process/log.ts');
-  const { openServer } = await import('./server.ts');
+  const { openServer } = await import('./server/server.ts');
   const log = await openLog(config.log, config.replicaId);
   const { logger } = log;
   const fatal = (error: unknown): never => endNow(log, error, 'fatal error');
@@ -163,6 +164,7 @@ async function run(
     service: ServiceStatus.open(logger),
     version,
     webUiFolder: PAGE_FOLDER,
+    batchThread: BATCH_THREAD,
     onFatal: fatal,
   };
   const server = new RestartableServer(openServer, options, (error) =>

@@ -3,7 +3,7 @@ import type { ReplicaApi } from '../host/api.ts';
 import type { LogEntry, LogRange } from '../replica/log/log-entries.ts';
 import type { LeaderClock } from '../replica/reads/leader-clock.ts';
 import { type Command, commandBytes, type Slot } from '../paxos/command.ts';
-import { wallMsOf } from '../replica/state/applier.ts';
+import { wallMsOf } from '../applier/applier.ts';
 import { encodeLogFile } from '../storage/log/log-file.ts';
 
 export interface BackupLogRequest {

@@ -3,11 +3,11 @@
  * after it with the replicas' own applier. It reaches the target exactly, or fails.
  */
 import type { Flaw } from '../kv/soundness/repair-draft.ts';
-import { assert } from '../paxos/assert.ts';
+import { assert } from '../runtime/assert.ts';
 import type { Level } from '../paxos/cluster-level.ts';
 import type { Slot } from '../paxos/command.ts';
 import { Replay } from '../recovery/replay.ts';
-import { commandsToApply, wallMsOf } from '../replica/state/applier.ts';
+import { commandsToApply, wallMsOf } from '../applier/applier.ts';
 import { fillState, flushState } from '../storage/directory/new-state.ts';
 import { flawsOf, repairState } from '../storage/directory/state-repair.ts';
 import type { Engine } from '../storage/engine/engine.ts';

@@ -1,6 +1,6 @@
 /** Deletes the files that an archive no longer needs to reach back as far as it should. */
 import type { LeaderClock } from '../replica/reads/leader-clock.ts';
-import { assert } from '../paxos/assert.ts';
+import { assert } from '../runtime/assert.ts';
 import { isComplete, type Piece } from './archive-names.ts';
 import type { Archive } from './archive.ts';
 import { readAhead } from './read-ahead.ts';

@@ -6,7 +6,7 @@
  * The writer can recover all its state from the archive, so it may be killed at any moment.
  */
 import { messageOf } from '../runtime/errors.ts';
-import { AssertionFailed } from '../paxos/assert.ts';
+import { AssertionFailed } from '../runtime/assert.ts';
 import { NewerFormatError } from '../storage/database/storage-error.ts';
 import {
   type ByteStream,

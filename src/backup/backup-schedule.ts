@@ -1,5 +1,5 @@
 /** Takes single backups into a folder at an interval, and deletes the oldest. */
-import { assert } from '../paxos/assert.ts';
+import { assert } from '../runtime/assert.ts';
 import { NewerFormatError } from '../storage/database/storage-error.ts';
 import { type ByteStream, checkBackup, peekHead } from '../storage/state/backup-streams.ts';
 import type { Machine } from './machine.ts';

@@ -1,6 +1,6 @@
 /** Copies a cluster's log into its archive, as long as both have the same timeline. */
 import { hash } from 'node:crypto';
-import { assert } from '../paxos/assert.ts';
+import { assert } from '../runtime/assert.ts';
 import { HISTORY_HASHES } from '../levels/gates.ts';
 import type { Command, Slot } from '../paxos/command.ts';
 import { type DecodedLog, encodeLogFile, type LogHead } from '../storage/log/log-file.ts';

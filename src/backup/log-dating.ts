@@ -6,7 +6,7 @@
 import { ballotOfBatch } from '../kv/batch-codec.ts';
 import { type Ballot, isHigher, ZERO_BALLOT } from '../paxos/ballot.ts';
 import type { Command } from '../paxos/command.ts';
-import { wallMsOf } from '../replica/state/applier.ts';
+import { wallMsOf } from '../applier/applier.ts';
 
 /** The highest ballot so far, and the time of the last batch if that is known. */
 export interface Dating {
@@ -24,7 +24,7 @@ export const UNDATED: Dating = { ballot: ZERO_BALLOT, wallMs: undefined };
 export function datingAfter(before: Dating, command: Command): Dating {
   if (command.type === 'stop') return { ballot: ZERO_BALLOT, wallMs: before.wallMs };
   const ballot = command.type === 'noop' ? command.ballot : ballotOfBatch(command.bytes);
-  // A deposed leader's batch may be chosen much later, and then has no effect (writes/stamp.ts).
+  // A deposed leader's batch may be chosen much later, and then has no effect (applier/stamp.ts).
   if (ballot === undefined || isHigher(before.ballot, ballot)) return before;
   return { ballot, wallMs: wallMsOf(command) || before.wallMs };
 }

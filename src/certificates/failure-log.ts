@@ -3,7 +3,7 @@
  * trigger one, so each cause is logged immediately and then at most once a minute. Log lines never
  * quote client data, which keeps the number of distinct causes small.
  */
-import { unreachable } from '../paxos/assert.ts';
+import { unreachable } from '../runtime/assert.ts';
 import { NO_CERTIFICATE, type OnTlsFailure, type TlsFailure } from './tls-failures.ts';
 
 export const REPEAT_MS = 60_000;

@@ -9,7 +9,7 @@ import { languageOf } from '../course/terminal/language.ts';
 import { playScript } from '../course/terminal/script-player.ts';
 import { SYNOD } from '../dev/called-as.ts';
 import { DEMOS, runDemo } from '../dev/demos.ts';
-import { unreachable } from '../kv/unreachable.ts';
+import { unreachable } from '../runtime/assert.ts';
 import type { StrictCommand } from '../process/command-line/strict-command.ts';
 import { UsageError } from '../process/exit-status.ts';
 

@@ -2,7 +2,7 @@
  * The course pages under `#/learn/NAME`: the scripted scenarios, plus two unscripted sandboxes. A
  * sandbox URL opens the live cluster simulation instead, unless it has a query such as `?step=0`.
  */
-import { assert } from '../paxos/assert.ts';
+import { assert } from '../runtime/assert.ts';
 import { readStory, type Scenario } from './engine/scenario.ts';
 import { STORIES } from './engine/stories.ts';
 

@@ -1,5 +1,5 @@
 /** `synod fault`: causes a fault in a running cluster, and prints what it did and how to undo it. */
-import { unreachable } from '../kv/unreachable.ts';
+import { unreachable } from '../runtime/assert.ts';
 import type { CalledAs } from './called-as.ts';
 import { checkRepairable } from './faults/corruption.ts';
 import type { Action, LinkFault, ReplicaChoice } from './faults/fault-actions.ts';

@@ -10,7 +10,7 @@ import {
 } from '../process/command-line/program-run.ts';
 import { StrictOption } from '../process/command-line/strict-command.ts';
 import { UsageError } from '../process/exit-status.ts';
-import { linksRequestSchema, type LinkTable, linkTableSchema } from './links/link-rules.ts';
+import { linksRequestSchema, type LinkTable, linkTableSchema } from './links/fault-table.ts';
 import { LinkService } from './links/link-service.ts';
 import { Links } from './links/links.ts';
 import type { LinkTarget } from './links/relay.ts';

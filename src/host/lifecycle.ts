@@ -8,7 +8,7 @@ import { readAccess } from '../kv/access/access-records.ts';
 import { readQuotas } from '../kv/quotas/quota-records.ts';
 import type { Key } from '../kv/key.ts';
 import { because, type Notice, notice } from '../notices/notice.ts';
-import { assert } from '../paxos/assert.ts';
+import { assert } from '../runtime/assert.ts';
 import type { Slot } from '../paxos/command.ts';
 import { levelOf } from '../paxos/cluster-level.ts';
 import { FIRST_EPOCH, isSameMembership, memberOf, type Membership } from '../paxos/membership.ts';

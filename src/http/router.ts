@@ -14,7 +14,7 @@ import type {
   RouteShorthandOptionsWithHandler,
 } from 'fastify';
 import { isObject } from '../runtime/json-object.ts';
-import { assert } from '../paxos/assert.ts';
+import { assert } from '../runtime/assert.ts';
 import type { HttpExchange } from './exchange.ts';
 import { Problem } from './problem.ts';
 import { checkConditionsSupported } from './request/conditions.ts';

@@ -19,7 +19,7 @@ import {
 } from './leases/lease-codec.ts';
 import { readIncrement, writeIncrement } from './numeric-value.ts';
 import { MAX_QUOTA_PREFIX_BYTES, QUOTA_UNITS } from './quotas/quota.ts';
-import { unreachable } from './unreachable.ts';
+import { unreachable } from '../runtime/assert.ts';
 
 const FORMAT = 1;
 /** Command result types. Append only: the array index is the type code on disk. */

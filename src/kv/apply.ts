@@ -35,7 +35,7 @@ import { isQuotaOperation } from './quotas/quota.ts';
 import { BulkDeletes } from './range-deletes/bulk-deletes.ts';
 import { applyCompact, applyFirstRevision, COMPACTION_KEY } from './revisions.ts';
 import { transactionSteps } from './transactions/apply-transaction.ts';
-import { unreachable } from './unreachable.ts';
+import { unreachable } from '../runtime/assert.ts';
 import { loaded, usedByAction } from './used-values.ts';
 
 export type KeyOperation = Put | Delete | Increment;

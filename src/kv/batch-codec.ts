@@ -3,7 +3,7 @@
  *
  *   format (1 byte)  [round  leader  [wallMs]]  number of commands  then for each: length  bytes
  *
- * Format 2 has the ballot in which the batch was first proposed (replica/writes/stamp.ts). Format
+ * Format 2 has the ballot in which the batch was first proposed (applier/stamp.ts). Format
  * 1, used below cluster level 4, has none. Format 3, from level 5, adds the leader's wall clock.
  * That time is used for point-in-time restores, and never affects what a command does.
  */

@@ -52,7 +52,7 @@ import { readQuotaOperation, writeQuotaOperation } from './quotas/quota-records.
 import { isQuotaOperation } from './quotas/quota.ts';
 import type { Transaction } from './transactions/transaction.ts';
 import { maxBytesOf, readTransaction, writeTransaction } from './transactions/transaction-codec.ts';
-import { unreachable } from './unreachable.ts';
+import { unreachable } from '../runtime/assert.ts';
 
 const FORMAT = 1;
 const IDEMPOTENCY_UNIT = 1;

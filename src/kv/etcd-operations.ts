@@ -10,7 +10,7 @@ import {
   MAX_LISTED_ITEMS,
   type Transaction,
 } from './transactions/transaction.ts';
-import { unreachable } from './unreachable.ts';
+import { unreachable } from '../runtime/assert.ts';
 
 /** Maximum range actions in a transaction, counting both branches, below cluster level 3. */
 const MAX_BASIC_RANGES = 16;

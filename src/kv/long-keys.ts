@@ -8,7 +8,7 @@ import type { Fence } from './leases/lease-operations.ts';
 import type { Operation } from './operation.ts';
 import { END_OF_KEYS } from './system-records.ts';
 import type { Action, Guard, Transaction } from './transactions/transaction.ts';
-import { unreachable } from './unreachable.ts';
+import { unreachable } from '../runtime/assert.ts';
 
 /**
  * Returns the operation with its long range bounds shortened, which keeps their meaning while no

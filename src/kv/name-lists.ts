@@ -4,7 +4,7 @@
  *
  *   head           [one byte of its owner's]  each list's names  [each list's length, if paged]
  *   tag, number    a page: the names that hash to its number, sorted. An emptied page stays,
- *                  because its revision shows that a name was removed (soundness/list-rules.ts)
+ *                  because its revision shows that a name was removed (soundness/list-check.ts)
  *
  * Below cluster level 8 the names are in the head, so each change leaves all of them in the
  * history. From that level, the first change moves them to pages, and each later one rewrites the

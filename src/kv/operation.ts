@@ -9,7 +9,7 @@ import type { RequestedLifetime } from './lifetime.ts';
 import type { QuotaOperation } from './quotas/quota.ts';
 import type { Compact, FirstRevision } from './revisions.ts';
 import { type Action, hasAction, type Transaction } from './transactions/transaction.ts';
-import { unreachable } from './unreachable.ts';
+import { unreachable } from '../runtime/assert.ts';
 
 /** `'*'` matches any revision, so it means that the key exists. */
 export type Revisions = '*' | readonly number[];

@@ -4,7 +4,7 @@ import { rangeOfPermission, USER_MARK, type UsersChange } from '../kv/access/use
 import { type KeyRange, keyAfter, prefixEnd } from '../kv/key-range.ts';
 import type { Operation } from '../kv/operation.ts';
 import type { Action } from '../kv/transactions/transaction.ts';
-import { unreachable } from '../kv/unreachable.ts';
+import { unreachable } from '../runtime/assert.ts';
 import type { Key } from '../kv/key.ts';
 
 /** Maximum length of the names in one audit entry. A transaction can change thousands of keys. */

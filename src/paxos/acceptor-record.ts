@@ -7,7 +7,8 @@
  * accepting a proposal raises `promised` first. The driver stores records in order, and so a crash
  * never leaves the proposal without that promise.
  */
-import { assert, assertAgreed } from './assert.ts';
+import { assert } from '../runtime/assert.ts';
+import { assertAgreed } from './disagreement.ts';
 import { type Ballot, isHigher, isSame } from './ballot.ts';
 import { commandBytes, isSameCommand, type Proposal, type Slot } from './command.ts';
 import { type AcceptorState, type CoreState, FORGOTTEN } from './core-state.ts';

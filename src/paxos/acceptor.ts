@@ -9,9 +9,9 @@
  * Calls of `additions` are not in the paper. Skip them on a first reading.
  */
 import { accept, canStore, promise } from './acceptor-record.ts';
-import { mayAccept, mayPromise } from './acceptor-rules.ts';
+import { mayAccept, mayPromise } from './acceptor-conditions.ts';
 import * as additions from './additions/in-acceptor.ts';
-import { assert } from './assert.ts';
+import { assert } from '../runtime/assert.ts';
 import type { Ballot, ReplicaId } from './ballot.ts';
 import { commandBytes, type Proposal, type Slot } from './command.ts';
 import type { CoreState } from './core-state.ts';

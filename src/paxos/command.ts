@@ -8,9 +8,9 @@
  *
  * `timeMs` is the cluster time of the slot (leadership/cluster-time.ts). A command that a new
  * leader inherits keeps its timestamp, so timestamps may decrease from slot to slot. The store's
- * time is the highest applied timestamp, excluding deposed leaders' (replica/writes/stamp.ts).
+ * time is the highest applied timestamp, excluding deposed leaders' (applier/stamp.ts).
  */
-import { unreachable } from './assert.ts';
+import { unreachable } from '../runtime/assert.ts';
 import { type Ballot, isSame } from './ballot.ts';
 import { type Epoch, isSameMembership, type Membership } from './membership.ts';
 

@@ -4,7 +4,7 @@
  * lessons all run this same code. Start with `example.ts`, which drives three cores by hand.
  */
 import { receiveAccept, receivePrepare } from './acceptor.ts';
-import { unreachable } from './assert.ts';
+import { unreachable } from '../runtime/assert.ts';
 import type { ReplicaId } from './ballot.ts';
 import {
   notePeer,

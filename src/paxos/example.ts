@@ -18,7 +18,7 @@
  * (src/replica/loop.ts) writes many records with one sync and holds messages back meanwhile. It also
  * passes regular ticks. With these, a core campaigns automatically and resends lost messages.
  */
-import { assert } from './assert.ts';
+import { assert } from '../runtime/assert.ts';
 import type { ReplicaId } from './ballot.ts';
 import type { Command } from './command.ts';
 import { startCore, step } from './core.ts';

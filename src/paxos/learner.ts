@@ -8,7 +8,7 @@
  */
 import { release } from './acceptor-record.ts';
 import * as additions from './additions/in-learner.ts';
-import { assert } from './assert.ts';
+import { assert } from '../runtime/assert.ts';
 import { type Ballot, isAtLeast, isSame } from './ballot.ts';
 import type { Slot } from './command.ts';
 import type { LearnerState } from './core-state.ts';

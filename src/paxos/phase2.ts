@@ -13,7 +13,7 @@
  */
 import { accept } from './acceptor-record.ts';
 import * as additions from './additions/in-phase2.ts';
-import { assert } from './assert.ts';
+import { assert } from '../runtime/assert.ts';
 import { type Ballot, isSame, type ReplicaId } from './ballot.ts';
 import { type Command, commandBytes, type Proposal, type Slot } from './command.ts';
 import {

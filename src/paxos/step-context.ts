@@ -3,7 +3,7 @@ import type { ReplicaId } from './ballot.ts';
 import { type CoreState, leaderOf } from './core-state.ts';
 import type { Effect, LogRecord, RoleName } from './effects.ts';
 import type { Message } from './messages.ts';
-import { unreachable } from './assert.ts';
+import { unreachable } from '../runtime/assert.ts';
 import type { RoleCause } from './leadership/role-causes.ts';
 
 /** One call of `step` in progress: the state, the monotonic time, and the effects so far. */

@@ -1,5 +1,5 @@
 /** The log lines for the events of a replica. They contain no keys and no values. */
-import { unreachable } from '../kv/unreachable.ts';
+import { unreachable } from '../runtime/assert.ts';
 import { formatBallot } from '../paxos/ballot.ts';
 import { diskWarning } from '../replica/capacity/disk-pressure.ts';
 import { memoryWarning, responseMemoryWarning } from '../replica/capacity/memory-pressure.ts';

@@ -13,7 +13,7 @@ import { decodeBatch } from '../kv/batch-codec.ts';
 import { decodeCommand } from '../kv/command-codec.ts';
 import type { Key } from '../kv/key.ts';
 import { runToEnd } from '../kv/pausable.ts';
-import { isSwitchLost, turnAccessOn } from '../kv/soundness/access-rules.ts';
+import { isSwitchLost, turnAccessOn } from '../kv/soundness/access-check.ts';
 import { type Flaw, quoted, type Records, RepairDraft } from '../kv/soundness/repair-draft.ts';
 import type { Command, Slot } from '../paxos/command.ts';
 import { isMarkedGuarded } from '../storage/directory/directory-marks.ts';

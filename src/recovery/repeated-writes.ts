@@ -1,6 +1,6 @@
 /**
  * Deduplicates writes during recovery. After a leader change, a write is resubmitted with the same
- * id, and a `NOOP` invalidates its first attempt (replica/writes/stamp.ts). If that `NOOP` is lost,
+ * id, and a `NOOP` invalidates its first attempt (applier/stamp.ts). If that `NOOP` is lost,
  * or its slot is recovered with another command, both attempts look valid. So after an uncertain
  * slot, each write id is applied only once.
  */
@@ -9,7 +9,7 @@ import { decodeCommand } from '../kv/command-codec.ts';
 import type { CommandId } from '../kv/command-id.ts';
 import type { Ballot } from '../paxos/ballot.ts';
 import type { Command } from '../paxos/command.ts';
-import { commandsToApply } from '../replica/state/applier.ts';
+import { commandsToApply } from '../applier/applier.ts';
 
 export class RepeatedWrites {
   readonly #applied = new Set<CommandId>();

@@ -9,7 +9,7 @@ import { readQuotas } from '../kv/quotas/quota-records.ts';
 import { UnsoundStateError } from '../kv/soundness/unsound-state.ts';
 import type { Command, Slot } from '../paxos/command.ts';
 import type { Level } from '../paxos/cluster-level.ts';
-import { Applier } from '../replica/state/applier.ts';
+import { Applier } from '../applier/applier.ts';
 import { DEFAULT_REPLICA_LIMITS } from '../replica/limits.ts';
 import { flushIfDue } from '../storage/directory/new-state.ts';
 import type { State } from '../storage/state/state.ts';

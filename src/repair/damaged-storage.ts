@@ -3,7 +3,7 @@
  * it. README.md says what the replica may do meanwhile.
  */
 import { because, type Notice, notice, type Reasoned, withNote } from '../notices/notice.ts';
-import { Disagreement } from '../paxos/assert.ts';
+import { Disagreement } from '../paxos/disagreement.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { latestOf, type Membership } from '../paxos/membership.ts';
 import {

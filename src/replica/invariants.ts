@@ -21,7 +21,7 @@
  * repaired where it comes in, and must never reach an assertion. So the second half of I13 is left
  * to the simulator: whether an applied slot has a log write pending also depends on the peers.
  */
-import { assert } from '../paxos/assert.ts';
+import { assert } from '../runtime/assert.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import type { AcceptorLog } from '../storage/log/acceptor-log.ts';

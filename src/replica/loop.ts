@@ -15,7 +15,7 @@ import { step } from '../paxos/core.ts';
 import { startNextEpoch } from '../paxos/reconfiguration/epochs.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import type { Effect, Input, LogRecord, RoleName } from '../paxos/effects.ts';
-import { unreachable } from '../paxos/assert.ts';
+import { unreachable } from '../runtime/assert.ts';
 import type { Membership } from '../paxos/membership.ts';
 import type { Message } from '../paxos/messages.ts';
 import type { Network } from '../transport/network.ts';

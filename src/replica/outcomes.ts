@@ -41,7 +41,7 @@ export type UnknownReason =
   | 'deadline'
   /** This replica stopped, or replaced its state, before it had applied the write. */
   | 'interrupted'
-  /** A leader change leaves the outcome unknown only below cluster level 4 (writes/stamp.ts). */
+  /** A leader change leaves the outcome unknown only below cluster level 4 (applier/stamp.ts). */
   | 'leaderLost'
   | 'steppedDown';
 

@@ -4,7 +4,7 @@ import type { Key } from '../kv/key.ts';
 import type { Quotas } from '../kv/quotas/quota.ts';
 import type { Notice } from '../notices/notice.ts';
 import { type ReplicaId, ZERO_BALLOT } from '../paxos/ballot.ts';
-import { assert } from '../paxos/assert.ts';
+import { assert } from '../runtime/assert.ts';
 import { startCore } from '../paxos/core.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import type { Effect } from '../paxos/effects.ts';
@@ -21,7 +21,7 @@ import type { OpenedStorage } from '../storage/opened-storage.ts';
 import type { DiskSpace, Meter, ReplicaEvent } from './ports.ts';
 import type { Clock, Scheduler } from '../runtime/clock.ts';
 import type { StepWatchers } from './traces/step-watchers.ts';
-import { markOf } from './writes/stamp.ts';
+import { markOf } from '../applier/stamp.ts';
 
 /** What a replica is given by its host, which was given the same. */
 export interface Surroundings {

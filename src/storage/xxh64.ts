@@ -4,7 +4,7 @@
  *
  * WebAssembly sees only its own memory, so the input is copied there, a window at a time.
  */
-import { assert } from '../paxos/assert.ts';
+import { assert } from '../runtime/assert.ts';
 import { xxh64Code } from './xxh64-code.ts';
 
 /** Exports of the WebAssembly module. Buffers are passed as offsets into its memory. */

@@ -15,7 +15,7 @@ import {
   randomBytes,
   timingSafeEqual,
 } from 'node:crypto';
-import { assert } from '../paxos/assert.ts';
+import { assert } from '../runtime/assert.ts';
 
 const SALT_CHARS = 32;
 const NONCE_CHARS = 24;

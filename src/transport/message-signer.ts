@@ -2,7 +2,7 @@
 import { Buffer } from 'node:buffer';
 import type { KeyObject } from 'node:crypto';
 import { type Allocate, allocateNew } from '../runtime/scratch.ts';
-import { assert } from '../paxos/assert.ts';
+import { assert } from '../runtime/assert.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { BodyMacs } from './body-macs.ts';
 import type { PeerDirectory } from './peer-directory.ts';

@@ -5,7 +5,7 @@
 import { Buffer } from 'node:buffer';
 import { randomBytes } from 'node:crypto';
 import type { Allocate } from '../runtime/scratch.ts';
-import { assert } from '../paxos/assert.ts';
+import { assert } from '../runtime/assert.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { FetchStream } from './fetch-stream.ts';
 import type { Fetched, OnProgress } from './network.ts';

@@ -1,6 +1,6 @@
 /** Real replicas with the default settings, on links that are long or narrow. */
 import { expect, test } from 'vitest';
-import type { LinkRules } from '../../src/dev/links/link-rules.ts';
+import type { LinkRules } from '../../src/dev/links/fault-table.ts';
 import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { caughtUp, layOutCluster, statusOf } from '../support/cluster.ts';

@@ -4,14 +4,15 @@ import { importsOf, type SourceFile } from './source.ts';
 
 /** The folders in order. A folder may only import from those before it. */
 export const ORDER = [
+  'src/runtime',
   'src/paxos',
   'src/kv',
   'src/levels',
-  'src/runtime',
   'src/notices',
   'src/config',
   'src/certificates',
   'src/storage',
+  'src/applier',
   'src/transport',
   'src/repair',
   'src/replica',
@@ -21,6 +22,7 @@ export const ORDER = [
   'src/http',
   'src/etcd',
   'src/process',
+  'src/server',
   'src/recovery',
   'src/client',
   'src/backup',
@@ -52,10 +54,9 @@ export const ORDER = [
 
 /** Folders that may only import from these. */
 const ONLY: Readonly<Record<string, readonly string[]>> = {
-  'src/kv': [],
-  'src/runtime': [],
   'src/client': [],
-  'src/ui': ['src/paxos', 'src/notices', 'src/client', 'src/course'],
+  'src/ui': ['src/runtime', 'src/paxos', 'src/notices', 'src/client', 'src/course'],
+  'src/kv': ['src/runtime'],
 };
 
 /** What a port shares with the other is in `src/api`. */

@@ -7,7 +7,7 @@ import { importsOf, type SourceFile } from './source.ts';
 
 /** These folders get time and randomness from outside, so that they can be simulated. */
 const PURE_FOLDERS = [
-  ...['paxos', 'levels', 'kv', 'repair', 'replica', 'host'].map((name) => `src/${name}`),
+  ...['paxos', 'levels', 'kv', 'applier', 'repair', 'replica', 'host'].map((name) => `src/${name}`),
   ...['checkers', 'explorer', 'simulator'].map((name) => `test/harness/${name}`),
 ];
 /** The harness's command lines read files and start threads, and backups need promises. */

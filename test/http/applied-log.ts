@@ -12,7 +12,7 @@ import type { ClientCommand } from '../../src/kv/operation.ts';
 import type { Level } from '../../src/paxos/cluster-level.ts';
 import type { Command, Slot } from '../../src/paxos/command.ts';
 import type { CoreState } from '../../src/paxos/core-state.ts';
-import { Applier } from '../../src/replica/state/applier.ts';
+import { Applier } from '../../src/applier/applier.ts';
 import { DEFAULT_REPLICA_LIMITS } from '../../src/replica/limits.ts';
 import { Expiry } from '../../src/replica/writes/expiry.ts';
 import type { Engine } from '../../src/storage/engine/engine.ts';

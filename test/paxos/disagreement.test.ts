@@ -1,6 +1,6 @@
 /** A peer says that a command was chosen, and this replica's vote in that ballot is for another. */
 import { expect, test } from 'vitest';
-import { Disagreement } from '../../src/paxos/assert.ts';
+import { Disagreement } from '../../src/paxos/disagreement.ts';
 import type { Command } from '../../src/paxos/command.ts';
 import { Cores } from './cores.ts';
 

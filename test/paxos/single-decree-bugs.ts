@@ -17,7 +17,7 @@ export const SINGLE_DECREE_BUGS: readonly Planted[] = [
   {
     name: 'M02 accept wants a higher ballot than was promised',
     caughtBy: 'L1',
-    file: 'paxos/acceptor-rules.ts',
+    file: 'paxos/acceptor-conditions.ts',
     find: 'export function mayAccept(promised: Ballot, ballot: Ballot): boolean {',
     replace: `export function mayAccept(promised: Ballot, ballot: Ballot): boolean {
       if (!(promised.round < ballot.round)) return false;`,

@@ -90,7 +90,7 @@ test('its dependencies are in its node_modules, and not in its bundles', () => {
     .filter((file) => /^dist\/(?:bundle|client|embed)\/.*\.c?js$/.test(file))
     .map((file) => readFileSync(path.join(unpacked, file), 'utf8'))
     .flatMap((text) => text.match(/(?<=^\/\/ ?(?:#region )?)[\w.]\S*\/\S+\.[cm]?[jt]s$/gm) ?? []);
-  expect(sources).toContain('src/server.ts');
+  expect(sources).toContain('src/server/server.ts');
   expect(sources.filter((name) => !name.startsWith('src/'))).toEqual([]);
 });
 

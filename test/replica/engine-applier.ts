@@ -6,7 +6,7 @@ import { encodeCommand } from '../../src/kv/command-codec.ts';
 import type { RequestedLifetime } from '../../src/kv/lifetime.ts';
 import type { Operation, Put } from '../../src/kv/operation.ts';
 import type { Action, Transaction } from '../../src/kv/transactions/transaction.ts';
-import { Applier } from '../../src/replica/state/applier.ts';
+import { Applier } from '../../src/applier/applier.ts';
 import { DEFAULT_REPLICA_LIMITS } from '../../src/replica/limits.ts';
 import { MemoryDatabase } from '../harness/memory-storage/memory-database.ts';
 import { called, open } from '../storage/engine/engines.ts';

@@ -1,6 +1,6 @@
 /** Each test breaks one part of a replica, as a bug would, and expects the replica to stop. */
 import { afterEach, expect, test, vi } from 'vitest';
-import { Applier } from '../../src/replica/state/applier.ts';
+import { Applier } from '../../src/applier/applier.ts';
 import { GroupCommit } from '../../src/replica/log/group-commit.ts';
 import { assertReplaceable } from '../../src/replica/invariants.ts';
 import type { Replica } from '../../src/replica/replica.ts';

@@ -1,11 +1,11 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import * as rules from '../../src/paxos/acceptor-rules.ts';
+import * as rules from '../../src/paxos/acceptor-conditions.ts';
 import { importMutant, type Mutation } from './mutant.ts';
 import { ACCEPTS_ALL } from './mutations.ts';
 
-const FILE = 'paxos/acceptor-rules.ts';
+const FILE = 'paxos/acceptor-conditions.ts';
 const LOW = { round: 1, leader: 1 };
 const HIGH = { round: 2, leader: 1 };
 

@@ -11,7 +11,7 @@ function before(file: string, find: string, code: string): Mutation {
 
 /** An acceptor accepts proposals below its promise. */
 export const ACCEPTS_ALL: Mutation = {
-  file: 'paxos/acceptor-rules.ts',
+  file: 'paxos/acceptor-conditions.ts',
   find: 'export function mayAccept(',
   replace: 'export function mayAccept() { return true; }\nfunction unused(',
 };
@@ -58,7 +58,7 @@ export const HASH_WITHOUT_BALLOT: Mutation = {
 };
 
 export const STAMP_IGNORES_EPOCH: Mutation = {
-  file: 'replica/writes/stamp.ts',
+  file: 'applier/stamp.ts',
   find: 'if (stamp.epoch !== mark.epoch) return stamp.epoch < mark.epoch;',
   replace: '',
 };
@@ -70,7 +70,7 @@ export const REFUSAL_IGNORES_STAMP: Mutation = {
 };
 
 export const APPLIES_OWN_TIME: Mutation = {
-  file: 'replica/state/applier.ts',
+  file: 'applier/applier.ts',
   find: 'timeMs,\n      wallMs',
   replace: 'timeMs: performance.now(), wallMs',
 };

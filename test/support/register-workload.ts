@@ -3,7 +3,7 @@
  * After some calls they move on to new registers, so that the history of each one stays short
  * enough to check, and has many overlapping calls.
  */
-import { unreachable } from '../../src/kv/unreachable.ts';
+import { unreachable } from '../../src/runtime/assert.ts';
 import type { KvClient, Outcome } from './client.ts';
 import type { Ending, History } from './history.ts';
 import { think } from './think-time.ts';

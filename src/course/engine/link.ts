@@ -7,7 +7,7 @@
  * Each part is a letter followed by `-`-separated arguments. Never change a letter's meaning, since
  * old links must keep working. Bump the version for any change that an older web UI would misread.
  */
-import { unreachable } from '../../paxos/assert.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { type Action, type BackOff, RULES, type Run, type Setting } from './run.ts';
 import type { Language } from './words.ts';
 

@@ -2,7 +2,7 @@
  * The simulated network and clock of a run. Holds the in-flight messages, applies actions in order,
  * and records the resulting events. Message handling is delegated to the processes.
  */
-import { AssertionFailed, unreachable } from '../../paxos/assert.ts';
+import { AssertionFailed, unreachable } from '../../runtime/assert.ts';
 import { DelayCounter } from './delay-counter.ts';
 import { Faults, isLink, type Link } from './faults.ts';
 import { Journal } from './journal.ts';

@@ -1,5 +1,5 @@
 /** Simulated Multi-Paxos replicas (R1, R2...), each running the server's real Paxos core. */
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import { type Ballot, formatBallot, isHigher, ZERO_BALLOT } from '../../paxos/ballot.ts';
 import { FIRST_LEVEL, levelPart, NEWEST_LEVEL } from '../../paxos/cluster-level.ts';
 import type { Slot } from '../../paxos/command.ts';
@@ -10,7 +10,7 @@ import type { Effect, Input, LogRecord } from '../../paxos/effects.ts';
 import { hasUnannounced } from '../../paxos/leadership/heartbeats.ts';
 import { canPropose } from '../../paxos/phase2.ts';
 import { majorities, type Membership } from '../../paxos/membership.ts';
-import { tellReplica, whyBroken } from './broken-rules.ts';
+import { tellReplica, whyBroken } from './rule-breaking.ts';
 import { Clients } from './clients.ts';
 import { type LogMessage, plainCommand, showCommand, showMessage } from './log-messages.ts';
 import type { Actor, Office, Row, Rule, Scene, Setting } from './run.ts';

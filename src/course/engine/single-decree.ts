@@ -1,5 +1,5 @@
 /** Simulated single-decree Paxos: proposers (P1...), acceptors (A1...) and learners (L1...). */
-import { assert, unreachable } from '../../paxos/assert.ts';
+import { assert, unreachable } from '../../runtime/assert.ts';
 import { type Ballot, formatBallot, isHigher } from '../../paxos/ballot.ts';
 import { majorities } from '../../paxos/membership.ts';
 import {
@@ -21,7 +21,7 @@ import {
   type ProposerRecord,
   stepProposer,
 } from '../../paxos/single-decree/proposer.ts';
-import { tellAcceptor, tellLearner, tellProposer, whyBroken } from './broken-rules.ts';
+import { tellAcceptor, tellLearner, tellProposer, whyBroken } from './rule-breaking.ts';
 import type { Actor, Row, Rule, Scene, Setting } from './run.ts';
 import type { Choice, Order, Processes, Reaction, Verb } from './processes.ts';
 import { acceptorRows, learnerRows, proposerRows, type Shown } from './single-decree-rows.ts';

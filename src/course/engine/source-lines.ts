@@ -142,5 +142,8 @@ export const SOURCE_LINES = {
     'reads/read-index.ts',
     'if (!isPhase2Quorum(core.membership, round.confirmed)) return;',
   ),
-  assertion: at('assert.ts', 'if (!condition) throw new AssertionFailed(message);'),
+  assertion: {
+    file: 'src/runtime/assert.ts',
+    code: 'if (!condition) throw new AssertionFailed(message);',
+  },
 } as const;

@@ -1,5 +1,5 @@
 /** Message delivery schedules for testing lab code. `run.ts` documents their syntax. */
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import { draw } from '../../paxos/random.ts';
 import type { Lab } from '../labs.ts';
 import { type Run, VALUES } from './run.ts';

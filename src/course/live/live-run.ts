@@ -3,7 +3,7 @@
  * for each recent tick, so rewinding needs no replay. An action taken after rewinding discards the
  * later history.
  */
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import type { Action, Moment, Scene, Setting } from '../engine/run.ts';
 import { networkAtStart } from '../engine/scene.ts';
 import type { Language } from '../engine/words.ts';

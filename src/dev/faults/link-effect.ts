@@ -2,7 +2,7 @@
  * Observes what a link fault does to the cluster: who leads, and which replicas still serve
  * clients.
  */
-import type { LinkTable } from '../links/link-rules.ts';
+import type { LinkTable } from '../links/fault-table.ts';
 import type { RunningCluster } from '../local-cluster/running-cluster.ts';
 import { reachablePeers } from '../processes/replica-status.ts';
 import { poll } from '../processes/wait.ts';

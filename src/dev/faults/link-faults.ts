@@ -1,6 +1,6 @@
 /** Translates link fault commands into link rules, and applies them to a running cluster. */
-import { unreachable } from '../../kv/unreachable.ts';
-import type { LinkRules, LinkTable, RuledLink } from '../links/link-rules.ts';
+import { unreachable } from '../../runtime/assert.ts';
+import type { LinkRules, LinkTable, RuledLink } from '../links/fault-table.ts';
 import type { RunningCluster } from '../local-cluster/running-cluster.ts';
 import { findLeader } from '../processes/replica-status.ts';
 import { poll } from '../processes/wait.ts';

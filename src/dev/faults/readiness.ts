@@ -3,7 +3,7 @@
  */
 import { hasCode } from '../../notices/notice.ts';
 import { reasonsIn } from '../../notices/older-replicas.ts';
-import type { LinkTable } from '../links/link-rules.ts';
+import type { LinkTable } from '../links/fault-table.ts';
 import type { RunningCluster } from '../local-cluster/running-cluster.ts';
 import { poll } from '../processes/wait.ts';
 import { findMembers, isSuspect, type Member, namesOf } from './members.ts';

@@ -1,5 +1,5 @@
 /** Formats the state of a cluster, its links and its faults for display. */
-import type { LinksResponse, LinkTable, RuledLink } from '../links/link-rules.ts';
+import type { LinksResponse, LinkTable, RuledLink } from '../links/fault-table.ts';
 import type { RunningCluster, RunningReplica } from '../local-cluster/running-cluster.ts';
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { clusterStatus, reachablePeers } from '../processes/replica-status.ts';

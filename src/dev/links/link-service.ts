@@ -5,7 +5,7 @@ import {
   type LinksRequest,
   type LinkTable,
   NO_RULES,
-} from './link-rules.ts';
+} from './fault-table.ts';
 import type { Links } from './links.ts';
 
 /** The part of `Links` that the service uses. */

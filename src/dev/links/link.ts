@@ -2,7 +2,7 @@
 import { Buffer } from 'node:buffer';
 import { DelayQueue, QueueSpace } from './delay-queue.ts';
 import { bodyTypeOf, damageLine } from './frame-lines.ts';
-import { NO_RULES, type LinkRules } from './link-rules.ts';
+import { NO_RULES, type LinkRules } from './fault-table.ts';
 
 /** Maximum queueing delay on a throttled link. Messages that would wait longer are dropped. */
 const MAX_QUEUE_MS = 5_000;

@@ -2,7 +2,7 @@
 import { Buffer } from 'node:buffer';
 import { Link, type LinkMessage, Tally } from './link.ts';
 import { LinkPort } from './link-port.ts';
-import type { LinkRules } from './link-rules.ts';
+import type { LinkRules } from './fault-table.ts';
 import type { LinkTarget } from './relay.ts';
 
 export interface LinksOptions {

@@ -2,8 +2,12 @@
  * Injects faults into a Docker Compose cluster. Each replica is a service named `replica-N`. The
  * link proxies are the `links` service, controlled by running commands in its container.
  */
-import { unreachable } from '../../kv/unreachable.ts';
-import { linksResponseSchema, type LinksResponse, type LinksRequest } from '../links/link-rules.ts';
+import { unreachable } from '../../runtime/assert.ts';
+import {
+  linksResponseSchema,
+  type LinksResponse,
+  type LinksRequest,
+} from '../links/fault-table.ts';
 import { useCredentials } from '../processes/replica-requests.ts';
 import {
   compose,

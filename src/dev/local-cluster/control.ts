@@ -5,7 +5,7 @@
  * pid that another program has reused, and it alone decides whether a replica is restarted.
  */
 import { z } from 'zod';
-import { linkTableSchema, linksResponseSchema } from '../links/link-rules.ts';
+import { linkTableSchema, linksResponseSchema } from '../links/fault-table.ts';
 import { credentialsSchema } from '../processes/replica-requests.ts';
 import { askAt, type ListeningSocket, listenAt } from './unix-socket.ts';
 

@@ -1,7 +1,7 @@
 /** Runs a local cluster's replicas, and injects the faults requested on its control socket. */
 import { messageOf } from '../../runtime/errors.ts';
-import { unreachable } from '../../kv/unreachable.ts';
-import type { LinkTable } from '../links/link-rules.ts';
+import { unreachable } from '../../runtime/assert.ts';
+import type { LinkTable } from '../links/fault-table.ts';
 import type { Credentials } from '../processes/replica-requests.ts';
 import { isReadyOrRemoved, passesProbe } from '../processes/replica-status.ts';
 import { poll } from '../processes/wait.ts';

@@ -9,7 +9,7 @@ import {
   type LinksResponse,
   type LinksRequest,
   type LinkTable,
-} from '../links/link-rules.ts';
+} from '../links/fault-table.ts';
 import { type Child, type ExitStatus, startChild } from '../processes/child.ts';
 import { poll } from '../processes/wait.ts';
 import type { ReplicaAddress } from './data-folder.ts';

@@ -5,7 +5,7 @@
  */
 import { rmSync } from 'node:fs';
 import path from 'node:path';
-import { unreachable } from '../../kv/unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { flipSomeBits } from '../faults/corruption.ts';
 import { shimMissing } from '../shim/build.ts';
 import { Shim } from '../shim/shim.ts';

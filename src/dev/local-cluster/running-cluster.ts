@@ -1,7 +1,7 @@
 /** A local cluster that faults can be injected into, run by the launcher or by Docker Compose. */
 import { shellWord } from '../../client/shell-words.ts';
 import type { CalledAs } from '../called-as.ts';
-import type { LinksResponse, LinkTable } from '../links/link-rules.ts';
+import type { LinksResponse, LinkTable } from '../links/fault-table.ts';
 import { useCredentials } from '../processes/replica-requests.ts';
 import { askLauncher, type ControlResponse, type ControlRequest, type Harm } from './control.ts';
 import { addressesOf, dataFolder, readShape } from './data-folder.ts';

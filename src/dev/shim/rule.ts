@@ -1,6 +1,6 @@
 /** Fault rules that fail or delay file operations in a data directory, or kill the process. */
 import { ACTIONS, OPERATIONS, RULE_BYTES, RULE_PATH_AT, RULE_PATH_BYTES } from './layout.ts';
-import { unreachable } from '../../kv/unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 
 export type DiskOperation = keyof typeof OPERATIONS;
 

@@ -1,5 +1,5 @@
 /** Collects the frames of one turn of the event loop, and gives them to the socket in one write. */
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import { FLAG, FRAME, FRAME_BYTES, FRAME_HEAD_BYTES, NO_BYTES } from './frames.ts';
 import { EMPTY_TABLE } from './hpack.ts';
 

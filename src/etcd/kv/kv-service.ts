@@ -13,7 +13,7 @@ import {
 import type { CommandAnswer } from '../../kv/answer.ts';
 import { MAX_DELETED_KEYS } from '../../kv/apply-context.ts';
 import { grows, type Operation } from '../../kv/operation.ts';
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import type { Call } from '../call.ts';
 import { Failure, FAILURES, ofServer } from '../failures.ts';
 import type { CallOf, Handlers } from '../handlers.ts';

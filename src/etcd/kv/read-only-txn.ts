@@ -2,7 +2,7 @@
 import { END_OF_KEYS } from '../../kv/system-records.ts';
 import { holds } from '../../kv/transactions/guards.ts';
 import type { Guard } from '../../kv/transactions/transaction.ts';
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import type { Outgoing } from '../protocol/messages.ts';
 import { type RangeTools, readRange } from './range.ts';
 import type { Reading, Work } from './reading.ts';

@@ -3,7 +3,7 @@ import { mapInSteps, type Steps } from '../../api/admission/turns.ts';
 import type { ActionResult, ListedItem, TransactionDone } from '../../kv/answer.ts';
 import { withoutValue } from '../../kv/item.ts';
 import { ListSelection } from '../../kv/list-selection.ts';
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import { keyValueOf } from '../keys.ts';
 import type { Outgoing } from '../protocol/messages.ts';
 import type { RangeQuery } from './range-query.ts';

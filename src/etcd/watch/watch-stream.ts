@@ -9,7 +9,7 @@ import { auditedRange } from '../../monitoring/audited-names.ts';
 import { mayReadAll, type Right } from '../../api/access/rights.ts';
 import { mapInSteps } from '../../api/admission/turns.ts';
 import { rangeOfWatched, type Watched } from '../../host/watches/watch-index.ts';
-import { unreachable } from '../../kv/unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { CODE, Failure, FAILURES, notDone } from '../failures.ts';
 import type { CallOf, Handlers, StreamListener } from '../handlers.ts';
 import type { Incoming } from '../protocol/messages.ts';

@@ -13,7 +13,7 @@ import type { StagingOptions } from '../../storage/engine/staged-engine.ts';
 import { type Added, Staging } from '../../storage/state/snapshot-staging.ts';
 import type { StateMeta } from '../../storage/state/state-meta.ts';
 import { DamagedStateError, DiskFullError } from '../../storage/database/storage-error.ts';
-import { unreachable } from '../../paxos/assert.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import type { Fetched, Network, SnapshotResponse, SnapshotPart } from '../../transport/network.ts';
 import type { SnapshotTransfer } from '../api.ts';
 import type { SnapshotLimits } from '../../replica/limits.ts';

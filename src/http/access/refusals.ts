@@ -1,7 +1,7 @@
 /** Error responses for requests that access control denies. They reveal no stored data. */
 import { missingRight, type Right } from '../../api/access/rights.ts';
 import type { Caller, Denial } from '../../api/caller.ts';
-import { unreachable } from '../../kv/unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { Problem, problemOf } from '../problem.ts';
 import { notDone } from '../response/outcome.ts';
 

@@ -20,7 +20,7 @@ import {
   type Rules,
 } from '../../kv/access/rules.ts';
 import { isKey } from '../../kv/key.ts';
-import { unreachable } from '../../kv/unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { isUtf8Bytes, parseKey64, percentDecode } from '../request/key-encoding.ts';
 import { rangeWithin } from '../request/range.ts';
 import { bytesIn, type Target } from '../request/target.ts';

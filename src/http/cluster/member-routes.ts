@@ -6,7 +6,7 @@
 import type { FastifyInstance } from 'fastify';
 import type { z } from 'zod';
 import { DEFAULT_READ_LEASE_MS } from '../../config/read-lease-length.ts';
-import { unreachable } from '../../kv/unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { warningFields } from '../../notices/notice.ts';
 import { reasonIn, warningsIn } from '../../notices/older-replicas.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';

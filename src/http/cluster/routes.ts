@@ -8,7 +8,7 @@ import {
   successorWarnings,
 } from '../../replica/membership/successor-rules.ts';
 import type { ReplicaStatus } from '../../host/api.ts';
-import { unreachable } from '../../kv/unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { notice, reasonFields, warningFields } from '../../notices/notice.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { TransferOutcome } from '../../replica/outcomes.ts';

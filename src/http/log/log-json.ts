@@ -24,7 +24,7 @@ import type {
 } from '../../kv/transactions/transaction.ts';
 import { END_OF_KEYS } from '../../kv/system-records.ts';
 import type { Key } from '../../kv/key.ts';
-import { unreachable } from '../../kv/unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { jsonBytesField, jsonKeyField, jsonOfUtf8 } from '../request/key-encoding.ts';
 import { formatDuration } from '../request/numbers-and-durations.ts';
 import { jsonValueFields, valueTexts } from '../keys/item-json.ts';

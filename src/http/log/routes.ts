@@ -1,7 +1,7 @@
 /** `GET /v1/log?from=&to=` and `GET /v1/log/{slot}`: read this replica's copy of the Paxos log. */
 import type { FastifyInstance } from 'fastify';
 import type { LogEntry, LogRange, LogResult } from '../../replica/log/log-entries.ts';
-import { unreachable } from '../../kv/unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { Problem } from '../problem.ts';

@@ -1,6 +1,6 @@
 /** Generates `/openapi.json` from the routes and from the schemas that check their requests. */
 import type { Steps } from '../../api/admission/turns.ts';
-import { unreachable } from '../../kv/unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { isPublic } from '../access/route-rule.ts';
 import type {
   Content,

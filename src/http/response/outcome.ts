@@ -20,7 +20,7 @@ import { MEMORY_REFUSAL, RESPONSE_REFUSAL } from '../../replica/capacity/memory-
 import { firstVersionOf } from '../../replica/membership/level-versions.ts';
 import { SHORT_KEY_BYTES } from '../../kv/key.ts';
 import { longestKeyOf } from '../../kv/long-keys.ts';
-import { unreachable } from '../../kv/unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { destinationRefusal } from '../backups/refusals.ts';
 import { noQuota, quotaExceeded, tooManyQuotas } from '../quotas/refusals.ts';
 import { levelNeededBy } from '../../levels/operation-levels.ts';

@@ -2,7 +2,7 @@
 import type { FastifyInstance } from 'fastify';
 import type { ActionResult, ListedItem, TransactionDone } from '../../kv/answer.ts';
 import type { Action, Transaction } from '../../kv/transactions/transaction.ts';
-import { unreachable } from '../../kv/unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { readJson, soon } from '../request/body.ts';
 import { jsonKeyField } from '../request/key-encoding.ts';

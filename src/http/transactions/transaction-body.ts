@@ -16,7 +16,7 @@ import {
   type PutAction,
   type Transaction,
 } from '../../kv/transactions/transaction.ts';
-import { unreachable } from '../../kv/unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { tooLarge } from '../problem.ts';
 import type { ActionJson, GuardJson, SimpleActionJson, TransactionJson } from './schemas.ts';
 import { invalidJson } from '../request/strict-json.ts';

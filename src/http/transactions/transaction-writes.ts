@@ -2,7 +2,7 @@
 import { isInRange, type KeyRange, rangeOfPrefix } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import type { Action, Transaction } from '../../kv/transactions/transaction.ts';
-import { unreachable } from '../../kv/unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 
 /** The keys and ranges that one branch of a transaction writes. */
 export class BranchWrites {

@@ -8,7 +8,7 @@ import type { KeyRange } from '../key-range.ts';
 import type { Key } from '../key.ts';
 import type { ClientCommand, Delete, Increment, Operation, Put } from '../operation.ts';
 import type { Action, Guard, Transaction } from '../transactions/transaction.ts';
-import { unreachable } from '../unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import type { AccessState, IssuedToken } from './access-records.ts';
 import { leasesIn, type LeaseUser } from './foreign-leases.ts';
 import {

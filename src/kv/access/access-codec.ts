@@ -13,7 +13,7 @@ import type { AccessAnswer, KeptAnswer } from '../answer.ts';
 import type { ByteReader, ByteSink } from '../bytes.ts';
 import { MAX_KEY_BYTES } from '../key.ts';
 import { MAX_TTL_MS } from '../lifetime.ts';
-import { unreachable } from '../unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { type AccessOperation, MAX_RULES, type Sender, setsExpiry } from './access-operations.ts';
 import { readRate, writeRate } from './rates.ts';
 import { ADMIN, isTokenName, type Rule, type Rules } from './rules.ts';

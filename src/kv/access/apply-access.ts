@@ -4,7 +4,7 @@ import type { Applied, ApplyContext, Applying, View, Write } from '../apply-cont
 import { changeList, countIn, TOKEN_LIST, type Values } from '../name-lists.ts';
 import type { Pausable } from '../pausable.ts';
 import { systemItem } from '../system-records.ts';
-import { unreachable } from '../unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { loaded } from '../used-values.ts';
 import { type AccessOperation, MAX_TOKENS, type TokenCreate } from './access-operations.ts';
 import {

@@ -11,7 +11,7 @@ import {
   type Values,
 } from '../name-lists.ts';
 import { KEY_BYTES } from '../pausable.ts';
-import { unreachable } from '../unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { loaded } from '../used-values.ts';
 import { ACCESS_KEY, switched, switchIn } from './access-records.ts';
 import { ratesOf } from './rates.ts';

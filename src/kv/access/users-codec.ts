@@ -8,7 +8,7 @@
  */
 import type { ByteReader, ByteSink } from '../bytes.ts';
 import { MAX_KEY_BYTES } from '../key.ts';
-import { unreachable } from '../unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { readRates, writeRates } from './rates.ts';
 import { readTokenHash, writeTokenHash } from './token-hash.ts';
 import { MAX_USER_NAME_BYTES, type Password, type Permission, type UsersChange } from './users.ts';

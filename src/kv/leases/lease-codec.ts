@@ -11,7 +11,7 @@ import type { ByteReader, ByteSink } from '../bytes.ts';
 import { readCommandId, writeCommandId } from '../command-id.ts';
 import { type Key, MAX_KEY_BYTES, MIN_KEY_BYTES } from '../key.ts';
 import { MAX_LEASE_TTL_MS, MAX_TTL_MS, readPositive, readTtl, writeTtl } from '../lifetime.ts';
-import { unreachable } from '../unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import {
   type Expire,
   type ExpiredKey,

@@ -5,7 +5,7 @@ import type { Key } from '../key.ts';
 import type { LeaseId } from '../lifetime.ts';
 import type { Operation } from '../operation.ts';
 import { UnsoundStateError } from '../soundness/unsound-state.ts';
-import { unreachable } from '../unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { loaded } from '../used-values.ts';
 import { LeaseDraft, livingLease, lockOf } from './lease-draft.ts';
 import { endLease, type EndLimits, expire, takeLock, ticketsOf, waiterOf } from './lease-end.ts';

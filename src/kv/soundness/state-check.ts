@@ -8,12 +8,12 @@
 import { type Item, readItem } from '../item.ts';
 import type { Key } from '../key.ts';
 import { END_OF_KEYS, unprefixed } from '../system-records.ts';
-import { checkAccess } from './access-rules.ts';
-import { checkLeases } from './lease-rules.ts';
-import { checkQuotaList, checkQuotaUsage } from './quota-rules.ts';
+import { checkAccess } from './access-check.ts';
+import { checkLeases } from './lease-check.ts';
+import { checkQuotaList, checkQuotaUsage } from './quota-check.ts';
 import { kindOf } from './record-kinds.ts';
 import { quoted, type Records, RepairDraft } from './repair-draft.ts';
-import { checkResponses } from './response-rules.ts';
+import { checkResponses } from './response-check.ts';
 
 export interface CheckOptions {
   /**

@@ -16,7 +16,7 @@ import { type Item, readItem, valueLength, withoutValue } from '../item.ts';
 import { type KeyRange, rangeOfPrefix } from '../key-range.ts';
 import type { Key } from '../key.ts';
 import { ListSelection, needsWholeRange } from '../list-selection.ts';
-import { unreachable } from '../unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { ownValue, readBefore, usedByAction } from '../used-values.ts';
 import { type Branch, chooseBranch, type Step } from './guards.ts';
 import { Overlay } from './overlay.ts';

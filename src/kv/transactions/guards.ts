@@ -4,7 +4,7 @@ import { compareBytes } from '../bytes.ts';
 import { type Item, valueLength } from '../item.ts';
 import type { Key } from '../key.ts';
 import { END_OF_KEYS } from '../system-records.ts';
-import { unreachable } from '../unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { readBefore, usedByGuard } from '../used-values.ts';
 import type { ScanBudget } from './scan-budget.ts';
 import type { Action, Comparison, Guard, NumberGuard, Transaction } from './transaction.ts';

@@ -17,7 +17,7 @@ import { readRequestedLifetime, writeRequestedLifetime } from '../lifetime.ts';
 import { type ListOrder, ORDERS, type RevisionFilter } from '../list-selection.ts';
 import { readIncrement, writeIncrement } from '../numeric-value.ts';
 import { END_OF_KEYS } from '../system-records.ts';
-import { unreachable } from '../unreachable.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import {
   type Action,
   ALL_ITEMS,

@@ -4,7 +4,7 @@
  */
 import { electionOf, type RoleEvent } from '../../host/replica-events.ts';
 import { because, hasCode } from '../../notices/notice.ts';
-import { unreachable } from '../../paxos/assert.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { MemberStatus } from '../../replica/peers/peers.ts';
 import type { ReplicaEvent } from '../../replica/ports.ts';

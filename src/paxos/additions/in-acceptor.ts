@@ -5,7 +5,7 @@ import { isRoundTooHigh, isSticky } from '../leadership/election.ts';
 import { followWithoutVote, mayVote } from '../lost-votes/suspect.ts';
 import { noteVoted } from '../member-leases/holding.ts';
 import type { Accept, Accepted, Prepare } from '../messages.ts';
-import { violatesEpoch } from '../reconfiguration/stop-rules.ts';
+import { violatesEpoch } from '../reconfiguration/stops.ts';
 import { shareFollowerVote } from '../shared-votes/sharing.ts';
 import { learnFromVotes, noteHolders } from '../shared-votes/tally.ts';
 import type { StepContext } from '../step-context.ts';

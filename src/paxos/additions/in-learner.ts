@@ -2,7 +2,7 @@
 import type { Command, Slot } from '../command.ts';
 import type { CoreState } from '../core-state.ts';
 import { noteCommand, noteStoreTime } from '../leadership/cluster-time.ts';
-import { endEpoch } from '../reconfiguration/stop-rules.ts';
+import { endEpoch } from '../reconfiguration/stops.ts';
 import type { StepContext } from '../step-context.ts';
 
 /** A delivered slot needs no more votes and counts as progress. If it is a stop, the epoch ends. */

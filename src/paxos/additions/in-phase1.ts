@@ -5,7 +5,7 @@ import type { Proposal, Slot } from '../command.ts';
 import type { CoreState } from '../core-state.ts';
 import { hearHolder } from '../member-leases/granting.ts';
 import type { PromiseMessage } from '../messages.ts';
-import { dropAboveStop } from '../reconfiguration/stop-rules.ts';
+import { dropAboveStop } from '../reconfiguration/stops.ts';
 
 /** Even a late promise says what its sender can supply, and that its member lease has ended. */
 export function beforeCount(core: CoreState, from: ReplicaId, message: PromiseMessage): void {

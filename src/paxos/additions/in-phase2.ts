@@ -24,7 +24,7 @@ import { isVoter } from '../membership.ts';
 import type { Accept, Accepted } from '../messages.ts';
 import { startReadRound } from '../reads/read-index.ts';
 import { noLeaderReads } from '../reads/state.ts';
-import { noteProposedStop } from '../reconfiguration/stop-rules.ts';
+import { noteProposedStop } from '../reconfiguration/stops.ts';
 import { learnersAmong, shareLeaderVote, sharesWith } from '../shared-votes/sharing.ts';
 import { peersOf, reportRole, type StepContext } from '../step-context.ts';
 

@@ -6,7 +6,8 @@
  * this replica fetches a snapshot of the state instead. Meanwhile it neither campaigns nor leads.
  */
 import { accept, release } from '../acceptor-record.ts';
-import { assert, assertAgreed } from '../assert.ts';
+import { assert } from '../../runtime/assert.ts';
+import { assertAgreed } from '../disagreement.ts';
 import { isAtLeast, type ReplicaId } from '../ballot.ts';
 import { commandBytes, isSameCommand, type Proposal, type Slot } from '../command.ts';
 import type { CoreState } from '../core-state.ts';

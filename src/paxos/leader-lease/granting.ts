@@ -1,8 +1,8 @@
 /** The acceptor's side of the leader's lease (holding.ts): for a time, it elects nobody else. */
-import { assert } from '../assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import { type Ballot, isAtLeast, isSame, type ReplicaId } from '../ballot.ts';
 import type { Heartbeat, LeaderLeaseGrant } from '../messages.ts';
-import { hasOpenStop } from '../reconfiguration/stop-rules.ts';
+import { hasOpenStop } from '../reconfiguration/stops.ts';
 import type { StepContext } from '../step-context.ts';
 
 /**

@@ -24,7 +24,7 @@
  *   for that same fraction of a grant. After a longer pause, which the driver reports, earlier
  *   grants are void.
  */
-import { assert } from '../assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import type { ReplicaId } from '../ballot.ts';
 import { type CoreState, isNoopChosen, type Leader } from '../core-state.ts';
 import { isPhase2Quorum } from '../membership.ts';

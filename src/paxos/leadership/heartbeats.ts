@@ -2,7 +2,7 @@
  * A heartbeat says that the leader is alive, and which slots are chosen. Heartbeats and their
  * responses also carry both kinds of lease, and the age of local reads.
  */
-import { assert } from '../assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import { reject } from '../acceptor.ts';
 import { isHigher, isSame, type ReplicaId } from '../ballot.ts';
 import { ANNOUNCEMENTS, levelOf, TIMED_HEARTBEATS } from '../cluster-level.ts';

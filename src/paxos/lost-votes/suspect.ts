@@ -11,7 +11,7 @@
  * It continues as a learner. It fetches chosen slots from its peers and records them, but never
  * reports such a record as a vote.
  */
-import { assert } from '../assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import { ZERO_BALLOT } from '../ballot.ts';
 import { isFetchingSnapshot } from '../catch-up/fetches.ts';
 import type { CoreState } from '../core-state.ts';

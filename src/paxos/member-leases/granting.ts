@@ -4,7 +4,7 @@
  * surely ended. Safety rests on `newHolders`, `grantMemberLease` and `awaitedHolders`. The rest
  * keeps a slow or stopping holder from delaying writes.
  */
-import { assert } from '../assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import type { ReplicaId } from '../ballot.ts';
 import type { Slot } from '../command.ts';
 import type { Leader, LeaderAdditions } from '../core-state.ts';

@@ -7,7 +7,7 @@
  *   leader --heartbeat--> all; a phase 2 quorum answers it
  *   leader --heartbeat, with a grant for that nonce--> holder
  */
-import { assert } from '../assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import { type Ballot, isHigher, isSame } from '../ballot.ts';
 import { isFetchingSnapshot } from '../catch-up/fetches.ts';
 import type { Slot } from '../command.ts';

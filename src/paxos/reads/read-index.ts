@@ -17,7 +17,7 @@
  * - Each round has a new nonce, so a late answer confirms no later round. Its retries keep the
  *   nonce and the answers, or on slow links these would always come too late.
  */
-import { assert } from '../assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import { reject } from '../acceptor.ts';
 import { type Ballot, isHigher, isSame, type ReplicaId } from '../ballot.ts';
 import { CONFIRMING_READS, levelOf } from '../cluster-level.ts';
@@ -29,7 +29,7 @@ import { learnAnnounced } from '../learner.ts';
 import { mayVote } from '../lost-votes/suspect.ts';
 import { isPhase2Quorum } from '../membership.ts';
 import type { ConfirmLeader, LeaderConfirmed, ReadIndex, ReadIndexed } from '../messages.ts';
-import { hasOpenStop } from '../reconfiguration/stop-rules.ts';
+import { hasOpenStop } from '../reconfiguration/stops.ts';
 import { isQuorumWith } from '../shared-votes/sharing.ts';
 import { countSharedVote } from '../shared-votes/tally.ts';
 import { yieldTo } from '../preemption.ts';

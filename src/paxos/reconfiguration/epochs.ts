@@ -9,7 +9,7 @@
  * - Promises and votes of one epoch mean nothing in another, so promises start again from zero.
  *   Rounds continue, so that no replica uses the same ballot in two epochs.
  */
-import { assert } from '../assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import { type ReplicaId, ZERO_BALLOT } from '../ballot.ts';
 import { fetchIfBehind, notePeer } from '../catch-up/fetches.ts';
 import type { EpochProposal } from '../command.ts';

@@ -10,7 +10,7 @@
  *   last proposal of a ballot, so no shared vote covers one.
  * - A follower waits for the same lease holders as the leader does (member-leases/granting.ts).
  */
-import { assert } from '../assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import type { ReplicaId } from '../ballot.ts';
 import { FOLLOWER_QUORUMS, levelOf, SHARED_VOTES } from '../cluster-level.ts';
 import { type CoreState, isNoopChosen, type Leader } from '../core-state.ts';

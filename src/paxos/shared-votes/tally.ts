@@ -3,7 +3,7 @@
  * ballot: a phase 2 quorum of them, including the leader's and those of the lease holders (I11,
  * I15, I17).
  */
-import { assert } from '../assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import { type Ballot, isHigher, isSame, type ReplicaId } from '../ballot.ts';
 import type { Slot } from '../command.ts';
 import type { CoreState } from '../core-state.ts';

@@ -5,8 +5,8 @@
  * `promised` is accepted (PMS 2.2, P1a). No answer leaves before the state that it reports is
  * durable.
  */
-import { unreachable } from '../assert.ts';
-import { mayAccept, mayPromise } from '../acceptor-rules.ts';
+import { unreachable } from '../../runtime/assert.ts';
+import { mayAccept, mayPromise } from '../acceptor-conditions.ts';
 import { ZERO_BALLOT, type Ballot } from '../ballot.ts';
 import type { Send, Write } from './effects.ts';
 import type {

@@ -4,7 +4,7 @@
  * Invariant: it learns a value only if a quorum of acceptors accepted it in the same ballot (PMS
  * 2.3). Votes from different ballots are never added up, even if they are for the same value.
  */
-import { assert, unreachable } from '../assert.ts';
+import { assert, unreachable } from '../../runtime/assert.ts';
 import { formatBallot } from '../ballot.ts';
 import { majorities } from '../membership.ts';
 import type { Learned, Send } from './effects.ts';

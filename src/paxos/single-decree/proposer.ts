@@ -7,7 +7,7 @@
  * that a quorum of promises reported, and the proposer's own value only if none was reported (PMS
  * 2.2, P2c).
  */
-import { assert, unreachable } from '../assert.ts';
+import { assert, unreachable } from '../../runtime/assert.ts';
 import { isHigher, isSame, type Ballot } from '../ballot.ts';
 import { majorities } from '../membership.ts';
 import type { Learned, Preempted, Send, Write } from './effects.ts';

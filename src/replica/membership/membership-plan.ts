@@ -3,7 +3,7 @@
  * is not possible. At most one voter changes at a time.
  */
 import { isNotice, type Notice, notice } from '../../notices/notice.ts';
-import { unreachable } from '../../paxos/assert.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { FOLLOWER_LEASES, PEERS_WITH_TLS, PRIORITIES } from '../../levels/gates.ts';
 import { type Level, levelOf } from '../../paxos/cluster-level.ts';

@@ -4,7 +4,7 @@
  */
 import { leaderOf } from '../../paxos/core-state.ts';
 import type { Replica } from '../replica.ts';
-import { isSameStamp, markOf } from '../writes/stamp.ts';
+import { isSameStamp, markOf } from '../../applier/stamp.ts';
 import type { ReplicaOptions } from '../replica-options.ts';
 
 export interface LeaderClock {

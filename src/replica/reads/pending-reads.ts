@@ -3,7 +3,7 @@
  * perhaps for the disk. Only one confirmation is in progress at a time. All reads
  * that arrived before a confirmation started share it; later ones wait for the next confirmation.
  */
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { Granted, NotDoneReason, ReadGrant, ReadOptions } from '../outcomes.ts';
 import type { BatchTiming } from '../batch-timing.ts';

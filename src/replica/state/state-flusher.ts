@@ -7,7 +7,7 @@
  * applied slots that are missing in its own log, and could not serve them to its peers.
  */
 import type { Slot } from '../../paxos/command.ts';
-import type { Applier } from './applier.ts';
+import type { Applier } from '../../applier/applier.ts';
 import type { ReplicaLimits } from '../limits.ts';
 import type { Loop } from '../loop.ts';
 import type { Clock } from '../../runtime/clock.ts';

@@ -16,7 +16,14 @@ import type { NotDoneReason, WriteOutcome } from '../outcomes.ts';
 import type { WriteTraces } from '../traces/write-traces.ts';
 import { ForwardFilter } from './forward-filter.ts';
 import type { Attempt, PendingWrite, PendingWrites } from './pending-writes.ts';
-import { isBelow, isSameStamp, type MarkedStore, markOf, type Stamp, stampOf } from './stamp.ts';
+import {
+  isBelow,
+  isSameStamp,
+  type MarkedStore,
+  markOf,
+  type Stamp,
+  stampOf,
+} from '../../applier/stamp.ts';
 
 /** Estimated overhead per result or item, and the size above which a response counts as large. */
 const PART_BYTES = 512;

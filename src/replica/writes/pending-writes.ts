@@ -9,14 +9,14 @@
  */
 import type { CommandAnswer } from '../../kv/answer.ts';
 import type { CommandId } from '../../kv/command-id.ts';
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import { ChurnMap } from '../../runtime/churn-map.ts';
 import type { NotDoneReason, WriteOutcome, WriteTimer } from '../outcomes.ts';
 import type { Meter } from '../ports.ts';
 import type { TracedWrite } from '../traces/traced-write.ts';
-import { isBelow, type Stamp } from './stamp.ts';
+import { isBelow, type Stamp } from '../../applier/stamp.ts';
 
 /** The queue's array is compacted once this many dequeued entries have accumulated. */
 const COMPACT_AFTER = 1024;

@@ -23,7 +23,7 @@ import type { RoleChange } from '../loop.ts';
 import type { Scheduler } from '../../runtime/clock.ts';
 import type { Attempt, PendingWrite } from './pending-writes.ts';
 import { type LeaseStore, RenewalBatching } from './renewal-batching.ts';
-import { isSameStamp, markOf, type Stamp, stampOf } from './stamp.ts';
+import { isSameStamp, markOf, type Stamp, stampOf } from '../../applier/stamp.ts';
 import { TimedSlots } from '../traces/timed-slots.ts';
 import type { TracedWrite } from '../traces/traced-write.ts';
 import { WriteTraces, type WriteTracesOptions } from '../traces/write-traces.ts';

@@ -1,7 +1,7 @@
 /** The worker thread of a `ThreadedBatch`: collects one batch, writes it, reports, and exits. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { Level } from 'level';
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import type { BatchPart, BatchReport } from './threaded-batch.ts';
 
 async function main(port: NonNullable<typeof parentPort>, path: string): Promise<void> {

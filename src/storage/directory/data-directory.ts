@@ -53,7 +53,7 @@ import { writeDurableFile, writeWholeFile } from './durable-file.ts';
 import { makeDurableDirectory } from '../../runtime/durable-directory.ts';
 import { refuseDecommissioned } from './decommission.ts';
 import { freeSpaceOf } from './free-space.ts';
-import { type GenesisStored, judgeGenesis } from './genesis-rules.ts';
+import { type GenesisStored, judgeGenesis } from './genesis-choice.ts';
 import { type LevelDatabase, staggeredBufferBytes } from '../database/level-database.ts';
 import { openLog } from '../log/log-database.ts';
 import {

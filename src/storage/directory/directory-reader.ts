@@ -15,7 +15,7 @@ import {
 } from './directory-files.ts';
 import { readFileIfThere } from './durable-file.ts';
 import { makeDurableDirectory } from '../../runtime/durable-directory.ts';
-import { genesisProblem } from './genesis-rules.ts';
+import { genesisProblem } from './genesis-choice.ts';
 import { NEXT_INCARNATION_FILE } from './incarnation.ts';
 import { caught, StorageError } from '../database/storage-error.ts';
 

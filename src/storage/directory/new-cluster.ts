@@ -9,7 +9,7 @@ import { dirname, join, resolve } from 'node:path';
 import { readAccess } from '../../kv/access/access-records.ts';
 import { DESTINATIONS_KEY, encodeLastBackup, LAST_BACKUP_KEY } from '../../kv/last-backup.ts';
 import type { Flaw } from '../../kv/soundness/repair-draft.ts';
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import { type ReplicaId, ZERO_BALLOT } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import { type Level, levelPart, NEWEST_LEVEL } from '../../paxos/cluster-level.ts';

@@ -10,7 +10,7 @@
  * - C4. Copies fit the disk budget. At most one segment at a time borrows space beyond what is
  *   spare, and only one whose removal needs no checkpoint, which would take yet more space.
  */
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import type { Contents } from './contents.ts';
 import type { DiskBudget } from './disk-budget.ts';
 import type { StoredRecord } from './record.ts';

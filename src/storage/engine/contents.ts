@@ -8,7 +8,7 @@ import type { Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
 import { GENERATION_RECORDS } from '../../kv/responses/generations.ts';
 import { isSystemKey } from '../../kv/system-records.ts';
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import type { Size } from '../state/state.ts';
 import { xxh64 } from '../xxh64.ts';
 import type { History } from './history.ts';

@@ -15,7 +15,7 @@ import { type LeaseTimers, NO_TIMERS } from '../../kv/leases/lease-timers.ts';
 import { type Pausable, runToEnd } from '../../kv/pausable.ts';
 import { compactedRevisionIn, COMPACTION_KEY } from '../../kv/revisions.ts';
 import { END_OF_KEYS, isSystemKey } from '../../kv/system-records.ts';
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import type { Ballot } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { Database } from '../database/database.ts';

@@ -15,7 +15,7 @@
  * - F5. A file is removed only after a manifest without it is durable.
  * - F6. At most one checkpoint exists that is newer than the manifest's.
  */
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import type { Database, DatabaseWrite } from '../database/database.ts';
 import type { StateMeta } from '../state/state-meta.ts';
 import { type Checkpoint, checkpointName, CheckpointWriter } from './checkpoint.ts';

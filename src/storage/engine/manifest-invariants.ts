@@ -1,5 +1,5 @@
 /** Asserts invariants F1 to F4 of flusher.ts, so that an invalid manifest is never written. */
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import type { Manifest } from './manifest.ts';
 import { neededBelow, type Segments } from './segments.ts';
 

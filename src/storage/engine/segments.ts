@@ -4,7 +4,7 @@
  * offset. Records not yet written are buffered in memory and read from there.
  */
 import type { Allocate } from '../../runtime/scratch.ts';
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import type { FileRange, Files } from '../database/files.ts';
 import {
   damagedRecord,

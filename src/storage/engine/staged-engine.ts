@@ -1,6 +1,6 @@
 /** Imports a peer's engine snapshot. Each flush also stores the transfer's progress. */
 import { toError } from '../../runtime/errors.ts';
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import { STATE_ENGINE } from '../../levels/gates.ts';
 import type { Level } from '../../paxos/cluster-level.ts';
 import type { Database, Entry, WriteDone } from '../database/database.ts';

@@ -3,7 +3,7 @@
  * that needs no disk access completes synchronously, and the simulator controls when each wait
  * ends.
  */
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import type { Database, WriteDone } from '../database/database.ts';
 import type { FileRange } from '../database/files.ts';
 import type { WatchScan } from '../database/scans.ts';

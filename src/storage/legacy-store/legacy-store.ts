@@ -18,7 +18,7 @@ import { type Item, UnreadItem, valueLength } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
 import { type Pausable, runToEnd } from '../../kv/pausable.ts';
 import { compactedRevisionIn, COMPACTION_KEY } from '../../kv/revisions.ts';
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import type { Ballot } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import { changeListWrites } from './change-list.ts';

@@ -6,7 +6,7 @@ import type { Write } from '../../kv/apply-context.ts';
 import type { Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
 import { END_OF_KEYS } from '../../kv/system-records.ts';
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import type { Change } from './change-list.ts';
 import { type ContentSum, type Digest, digestOf } from '../state/content-sum.ts';
 import type { DatabaseWrite } from '../database/database.ts';

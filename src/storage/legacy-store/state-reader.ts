@@ -6,7 +6,7 @@
 import type { Item } from '../../kv/item.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import { readChanges } from './change-reader.ts';
 import type {
   AuthorsDone,

@@ -14,7 +14,7 @@
  * Use `openAcceptorLog` (log-recovery.ts) to open one.
  */
 import { Scratch } from '../../runtime/scratch.ts';
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import { type Ballot, isAtLeast, type ReplicaId, ZERO_BALLOT } from '../../paxos/ballot.ts';
 import type { Level } from '../../paxos/cluster-level.ts';
 import type { EpochProposal, Slot } from '../../paxos/command.ts';

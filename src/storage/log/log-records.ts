@@ -21,7 +21,7 @@ import { XXH64_CHECKSUMS } from '../../levels/gates.ts';
 import type { Level } from '../../paxos/cluster-level.ts';
 import type { Command, EpochProposal, Slot } from '../../paxos/command.ts';
 import type { Epoch, Incarnation } from '../../paxos/membership.ts';
-import { unreachable } from '../../paxos/assert.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { decodeMembership, encodeMembership } from '../directory/membership-record.ts';
 import {
   asBuffer,

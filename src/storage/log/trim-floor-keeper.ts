@@ -2,7 +2,7 @@
  * Trims the log. It finds the highest slot at which the log may be cut, writes that trim floor with
  * the next batch, and deletes the slots below once the batch is durable.
  */
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { Epoch } from '../../paxos/membership.ts';
 import type { Database, DatabaseWrite } from '../database/database.ts';

@@ -1,5 +1,5 @@
 /** Backups as streams of bytes: reads one, verifies one, or makes one from a local state. */
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import { type Level, levelOf } from '../../paxos/cluster-level.ts';
 import { type BackupHead, BackupWriter, readBackup } from './backup-file.ts';
 import { ItemStream } from './item-stream.ts';

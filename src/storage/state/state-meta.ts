@@ -9,7 +9,7 @@ import { decodeItem, encodeItem, type Item } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
 import { type LeaseTimers, NO_TIMERS } from '../../kv/leases/lease-timers.ts';
 import { unprefixed, systemKey } from '../../kv/system-records.ts';
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import { type Ballot, ZERO_BALLOT } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { Membership } from '../../paxos/membership.ts';
@@ -37,7 +37,7 @@ export interface StateMeta {
   readonly timeMs: number;
   /**
    * The highest ballot in a leader's no-op in this epoch. Write batches stamped with a lower ballot
-   * are skipped (replica/writes/stamp.ts).
+   * are skipped (applier/stamp.ts).
    */
   readonly ballot: Ballot;
   /** The membership set by the last applied reconfiguration, or `undefined` if there was none. */

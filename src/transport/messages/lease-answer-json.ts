@@ -2,7 +2,7 @@
 import type { LeaseAnswer } from '../../kv/answer.ts';
 import { isCommandId } from '../../kv/command-id.ts';
 import { LEASE_ANSWERS, type LeaseAnswerType } from '../../kv/leases/lease-codec.ts';
-import { unreachable } from '../../paxos/assert.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { exactFields, type Fields, integer, refuse, text } from './json-checks.ts';
 
 const ID_CHARS = 32;

@@ -4,7 +4,7 @@
  */
 import { Buffer } from 'node:buffer';
 import { allocateNew } from '../../runtime/scratch.ts';
-import { unreachable } from '../../paxos/assert.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import type { Accept, PromiseMessage } from '../../paxos/messages.ts';
 import type { Forward, Forwarded, StreamMessage } from './messages.ts';
 import { outcomeText } from './outcome-json.ts';

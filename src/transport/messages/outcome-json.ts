@@ -4,7 +4,7 @@ import { USERS_REFUSALS } from '../../kv/access/users.ts';
 import type { CommandAnswer, KeptAnswer } from '../../kv/answer.ts';
 import { MAX_QUOTA_PREFIX_BYTES, QUOTA_UNITS } from '../../kv/quotas/quota.ts';
 import { MAX_TRANSACTION_PARTS } from '../../kv/transactions/transaction.ts';
-import { unreachable } from '../../paxos/assert.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { keyJson, parseKey } from './item-json.ts';
 import { leaseAnswerType, parseLeaseAnswer } from './lease-answer-json.ts';
 import { MAX_REASON_CHARS } from '../limits.ts';

@@ -3,7 +3,7 @@
  * base64 needs no escapes and `JSON.stringify` would check every byte for them.
  */
 import { z } from 'zod';
-import { assert, unreachable } from '../../paxos/assert.ts';
+import { assert, unreachable } from '../../runtime/assert.ts';
 import type { Ballot } from '../../paxos/ballot.ts';
 import type { Command, EpochProposal, Proposal } from '../../paxos/command.ts';
 import type { Epoch } from '../../paxos/membership.ts';

@@ -6,7 +6,7 @@ import {
   MAX_TRANSACTION_DEPTH,
   MAX_TRANSACTION_PARTS,
 } from '../../kv/transactions/transaction.ts';
-import { unreachable } from '../../paxos/assert.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { itemJson, keyJson, parseItem, parseKey } from './item-json.ts';
 import { exactFields, type Fields, flag, integer, list, refuse, typeOf } from './json-checks.ts';
 

@@ -2,7 +2,7 @@
 import { durationMs } from '../../client/item.ts';
 import type { Call } from '../../client/routes/call.ts';
 import { type LeaseJson, LEASES, type LockJson, LOCKS } from '../../client/routes/leases.ts';
-import { unreachable } from '../../paxos/assert.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { texts } from '../app/language.ts';
 import { durationText } from '../kit/clock.ts';
 

@@ -7,7 +7,7 @@ import {
   type LeaderMoved,
   type Member,
 } from '../../client/routes/cluster.ts';
-import { unreachable } from '../../paxos/assert.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { parseCount, parseDurationMs } from '../app/amounts.ts';
 
 const MEMBER_CHANGES = [

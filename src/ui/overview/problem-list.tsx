@@ -1,7 +1,7 @@
 /** Lists the cluster's problems, each with a command or page that helps to fix it. */
 import type { JSX } from 'preact';
 import { hasCode, type Notice, textsOf } from '../../notices/notice.ts';
-import { unreachable } from '../../paxos/assert.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { texts } from '../app/language.ts';
 import { linkTo } from '../app/route.ts';
 import type { ClusterStatus } from '../../client/routes/cluster.ts';

@@ -1,6 +1,6 @@
 /** The user's current position in a recorded run, and the active filter. */
 import { batch, computed, type ReadonlySignal, signal } from '@preact/signals';
-import { assert } from '../../paxos/assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import { FIRST_FILTER, shownSteps } from './filter.ts';
 import type { Recording, Step } from './recording.ts';
 

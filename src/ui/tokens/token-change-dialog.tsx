@@ -5,7 +5,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import { durationMs } from '../../client/item.ts';
 import { AUTH, type ListedToken, type Permissions } from '../../client/routes/auth.ts';
 import type { Call } from '../../client/routes/call.ts';
-import { unreachable } from '../../paxos/assert.ts';
+import { unreachable } from '../../runtime/assert.ts';
 import { apiDuration } from '../app/amounts.ts';
 import { Dialog } from '../app/dialog.tsx';
 import { Field } from '../app/field.tsx';

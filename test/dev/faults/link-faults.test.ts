@@ -4,7 +4,7 @@ import type { LinkFault } from '../../../src/dev/faults/fault-actions.ts';
 import { lastingEffect, settledEffect } from '../../../src/dev/faults/link-effect.ts';
 import { changeLinks } from '../../../src/dev/faults/link-faults.ts';
 import { activeFaults, linkLines } from '../../../src/dev/faults/status.ts';
-import type { LinkRules, LinkTable } from '../../../src/dev/links/link-rules.ts';
+import type { LinkRules, LinkTable } from '../../../src/dev/links/fault-table.ts';
 import { LinkService } from '../../../src/dev/links/link-service.ts';
 
 const IDS = [1, 2, 3, 4, 5];

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { membersAmong, type Member } from '../../../src/dev/faults/members.ts';
 import { obstacleOf } from '../../../src/dev/faults/readiness.ts';
 import { memberWith, statusWith } from '../../support/replica-status.ts';
-import type { LinkTable } from '../../../src/dev/links/link-rules.ts';
+import type { LinkTable } from '../../../src/dev/links/fault-table.ts';
 import type { ClusterStatus } from '../../../src/client/routes/cluster.ts';
 
 const IDS = [1, 2, 3];

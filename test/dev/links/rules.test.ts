@@ -1,7 +1,7 @@
 /** The effect of link rules on the messages of a stream. */
 import { Buffer } from 'node:buffer';
 import { afterEach, expect, it } from 'vitest';
-import type { LinkRules } from '../../../src/dev/links/link-rules.ts';
+import type { LinkRules } from '../../../src/dev/links/fault-table.ts';
 import { useSteppedClock } from '../../support/fake-clock.ts';
 import { closeAll, FakePeer, frame, openSetting, type Setting, soon } from './link-kit.ts';
 

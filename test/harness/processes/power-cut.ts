@@ -17,7 +17,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { unreachable } from '../../../src/kv/unreachable.ts';
+import { unreachable } from '../../../src/runtime/assert.ts';
 import {
   FILE_BYTES,
   FILE_PATH_AT,

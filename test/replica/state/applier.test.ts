@@ -22,7 +22,7 @@ import { DEFAULT_LEASE_LIMITS } from '../../../src/kv/leases/lease-operations.ts
 import type { Operation } from '../../../src/kv/operation.ts';
 import type { Pausable } from '../../../src/kv/pausable.ts';
 import type { Command } from '../../../src/paxos/command.ts';
-import { Applier, type AppliedStore } from '../../../src/replica/state/applier.ts';
+import { Applier, type AppliedStore } from '../../../src/applier/applier.ts';
 import { put } from '../calm-world.ts';
 
 const LIMITS = {

@@ -5,7 +5,7 @@ import { NO_ACCESS_CONTROL } from '../../../src/kv/access/access-records.ts';
 import { NO_DEFERRED_WRITES } from '../../../src/kv/deferred-writes.ts';
 import { DEFAULT_IDEMPOTENCY_LIMITS } from '../../../src/kv/idempotency.ts';
 import { DEFAULT_LEASE_LIMITS } from '../../../src/kv/leases/lease-operations.ts';
-import { Applier } from '../../../src/replica/state/applier.ts';
+import { Applier } from '../../../src/applier/applier.ts';
 import { StateFlusher } from '../../../src/replica/state/state-flusher.ts';
 import { DEFAULT_LOG_MARGINS } from '../../../src/storage/log/trim-floor-keeper.ts';
 import { LoopBench } from '../loop-bench.ts';

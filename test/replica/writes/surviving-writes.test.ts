@@ -1,4 +1,4 @@
-/** A request outlives its leader, and a write happens exactly once (src/replica/writes/stamp.ts). */
+/** A request outlives its leader, and a write happens exactly once (src/applier/stamp.ts). */
 import { describe, expect, test } from 'vitest';
 import { decodeBatch } from '../../../src/kv/batch-codec.ts';
 import type { Operation } from '../../../src/kv/operation.ts';

@@ -7,7 +7,7 @@ import type {
   MemberAddress,
 } from '../../../client/routes/cluster.ts';
 import type { Notice } from '../../../notices/notice.ts';
-import { unreachable } from '../../../paxos/assert.ts';
+import { unreachable } from '../../../runtime/assert.ts';
 import { UsageError } from '../../../process/exit-status.ts';
 import type { DeclaredMember } from './declared-members.ts';
 

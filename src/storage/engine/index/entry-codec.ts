@@ -8,7 +8,7 @@
  * (LEB128). Unlike the decoders in src/kv, this codec works in place and does not validate input.
  */
 import type { Lifetime } from '../../../kv/lifetime.ts';
-import { assert } from '../../../paxos/assert.ts';
+import { assert } from '../../../runtime/assert.ts';
 import { type IndexEntry, type Jump, MAX_JUMPS } from './index-entry.ts';
 
 const DELETED = 1;

@@ -12,7 +12,7 @@
  * A checkpoint asserts 1 to 4 for each page before it writes it, so a broken index never reaches the
  * disk, and a restart rebuilds a sound one.
  */
-import { assert } from '../../../paxos/assert.ts';
+import { assert } from '../../../runtime/assert.ts';
 import type { Page } from './page.ts';
 
 /**

@@ -1,5 +1,5 @@
 /** Memory for pages, outside V8's heap. It grows slab by slab, so that nothing is ever copied. */
-import { assert } from '../../../paxos/assert.ts';
+import { assert } from '../../../runtime/assert.ts';
 import { PAGE_BYTES } from './cells.ts';
 import { EntryCodec } from './entry-codec.ts';
 import { Page } from './page.ts';

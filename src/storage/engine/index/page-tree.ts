@@ -7,7 +7,7 @@
  * free nothing. As in a B*-tree, cells are therefore redistributed among neighbouring leaves, both
  * when one is full and after removals. That keeps memory proportional to the number of keys.
  */
-import { assert } from '../../../paxos/assert.ts';
+import { assert } from '../../../runtime/assert.ts';
 import {
   type Cell,
   commonLength,

@@ -10,7 +10,7 @@
  * heap.
  */
 import type { Key } from '../../../kv/key.ts';
-import { assert } from '../../../paxos/assert.ts';
+import { assert } from '../../../runtime/assert.ts';
 import {
   type Cell,
   lengthBytes,

@@ -4,7 +4,7 @@
  * since it is part of a page's common prefix.
  */
 import { type Key, MAX_KEY_BYTES } from '../../../kv/key.ts';
-import { assert } from '../../../paxos/assert.ts';
+import { assert } from '../../../runtime/assert.ts';
 import type { Cell } from './cells.ts';
 import { EntryCodec, MAX_ENTRY_BYTES } from './entry-codec.ts';
 import type { IndexEntry } from './index-entry.ts';

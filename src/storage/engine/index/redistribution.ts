@@ -1,5 +1,5 @@
 /** Plans an even redistribution of cells among sibling leaves, decoding only the boundary keys. */
-import { assert } from '../../../paxos/assert.ts';
+import { assert } from '../../../runtime/assert.ts';
 import { commonLength, OFFSET_BYTES, PAGE_BYTES } from './cells.ts';
 import type { CellRange, Page } from './page.ts';
 

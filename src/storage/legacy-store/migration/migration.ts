@@ -5,7 +5,7 @@
  * runs out, it deletes the engine and waits, because the legacy store cannot prune history during
  * the copy.
  */
-import { assert } from '../../../paxos/assert.ts';
+import { assert } from '../../../runtime/assert.ts';
 import { STATE_ENGINE } from '../../../levels/gates.ts';
 import { type Level, levelOf } from '../../../paxos/cluster-level.ts';
 import type { Database, WriteDone } from '../../database/database.ts';

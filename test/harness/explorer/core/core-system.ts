@@ -6,7 +6,7 @@
  * core only runs once for each pair of a machine and an input. If the same machine gets the same
  * input again in another state of the system, the known result is used.
  */
-import { unreachable } from '../../../../src/paxos/assert.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { Membership } from '../../../../src/paxos/membership.ts';
 import type { Decoder, Encoder } from '../encoding.ts';

@@ -3,7 +3,7 @@
  * vote or promise on disk. The replicas cannot see it. It checks the invariants of
  * docs/internals/testing.md.
  */
-import { unreachable } from '../../../../src/paxos/assert.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import {
   type Ballot,
   formatBallot,

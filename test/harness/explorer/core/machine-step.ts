@@ -2,7 +2,7 @@
  * One step of one replica. The real core runs and its effects are executed. On the way, the disk
  * and all sent messages are checked.
  */
-import { AssertionFailed, unreachable } from '../../../../src/paxos/assert.ts';
+import { AssertionFailed, unreachable } from '../../../../src/runtime/assert.ts';
 import {
   type Ballot,
   formatBallot,

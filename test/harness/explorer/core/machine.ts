@@ -5,7 +5,7 @@
  *
  * Machines are immutable values. They are copied before the core runs.
  */
-import { unreachable } from '../../../../src/paxos/assert.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import { type Ballot, type ReplicaId, ZERO_BALLOT } from '../../../../src/paxos/ballot.ts';
 import type { Command, EpochProposal, Slot } from '../../../../src/paxos/command.ts';
 import { startCore } from '../../../../src/paxos/core.ts';

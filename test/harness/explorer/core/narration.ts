@@ -1,5 +1,5 @@
 /** The possible actions, and their descriptions for human readers. */
-import { unreachable } from '../../../../src/paxos/assert.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import { formatBallot, isSame, type ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { Interner } from '../interner.ts';
 import { nameParcel, type Parcel } from './parcel.ts';

@@ -2,7 +2,7 @@
  * A parcel is something in transit between replicas: a message, a request for chosen slots, or the
  * answer to one. Also decides which parcels can never change anything again.
  */
-import { unreachable } from '../../../../src/paxos/assert.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import { type Ballot, isHigher, isSame, type ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { EpochProposal, Slot } from '../../../../src/paxos/command.ts';
 import { namesHolders } from '../../../../src/paxos/membership.ts';

@@ -3,7 +3,7 @@
  * out what has no influence without ticks, such as ticks and random numbers. Writes are
  * counted from the last durable one.
  */
-import { unreachable } from '../../../../src/paxos/assert.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import { formatBallot } from '../../../../src/paxos/ballot.ts';
 import type { Command, Proposal, Slot } from '../../../../src/paxos/command.ts';
 import type {

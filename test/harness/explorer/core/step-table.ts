@@ -2,7 +2,7 @@
  * Caches what each machine does with each input, so that the real core runs only once for each
  * pair. Machines, parcels and ghosts are identified by number.
  */
-import { unreachable } from '../../../../src/paxos/assert.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import { leaderOf } from '../../../../src/paxos/core-state.ts';
 import { peersOf } from '../../../../src/paxos/step-context.ts';

@@ -5,7 +5,7 @@
  * A message that was sent can arrive at any time, any number of times, or never. Every `prepare`
  * counts as sent, and each proposer may want either value.
  */
-import { unreachable } from '../../../../src/paxos/assert.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import type { Decoder, Encoder } from '../encoding.ts';
 import type { Property, System } from '../system.ts';
 import type { Clause } from './wording.ts';

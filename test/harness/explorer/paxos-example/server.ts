@@ -2,7 +2,7 @@
  * A server of the example: single-decree Paxos in which every server proposes, accepts and learns.
  * It answers `get` once it knows the decision.
  */
-import { unreachable } from '../../../../src/paxos/assert.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import type { Value } from './register-history.ts';
 
 /** Servers and clients share one numbering, from 0. */

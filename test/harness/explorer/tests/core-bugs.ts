@@ -97,7 +97,7 @@ export const CORE_BUGS: readonly CoreBug[] = [
     depth: 5,
     mutations: [
       {
-        file: 'paxos/acceptor-rules.ts',
+        file: 'paxos/acceptor-conditions.ts',
         find: `${RULE_ACCEPT}isAtLeast(ballot, promised);`,
         replace: `${RULE_ACCEPT}isAtLeast(ballot, promised) || ballot.round > 0;`,
       },
@@ -110,12 +110,12 @@ export const CORE_BUGS: readonly CoreBug[] = [
     depth: 5,
     mutations: [
       {
-        file: 'paxos/acceptor-rules.ts',
+        file: 'paxos/acceptor-conditions.ts',
         find: `${RULE_ACCEPT}isAtLeast(ballot, promised);`,
         replace: `${RULE_ACCEPT}ballot.round >= promised.round;`,
       },
       {
-        file: 'paxos/acceptor-rules.ts',
+        file: 'paxos/acceptor-conditions.ts',
         find: `${RULE_PROMISE}isAtLeast(ballot, promised);`,
         replace: `${RULE_PROMISE}ballot.round >= promised.round;`,
       },

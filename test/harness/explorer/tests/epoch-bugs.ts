@@ -67,7 +67,7 @@ export const EPOCH_BUGS: readonly CoreBug[] = [
     depth: 16,
     mutations: [
       {
-        file: 'paxos/reconfiguration/stop-rules.ts',
+        file: 'paxos/reconfiguration/stops.ts',
         find: '  core.ended = { slot, membership: command.membership };',
         replace: '',
       },

@@ -19,7 +19,7 @@ export const ACCESS: readonly Mutant[] = [
     expected: ['I12', 'I14'],
     mutations: [
       {
-        file: 'replica/state/applier.ts',
+        file: 'applier/applier.ts',
         find: 'isForbidden(work.access, decoded, work.timeMs) ||',
         replace: '(decoded.by === undefined && isForbidden(work.access, decoded, work.timeMs)) ||',
       },
@@ -84,7 +84,7 @@ export const ACCESS: readonly Mutant[] = [
     expected: ['I12', 'I14'],
     mutations: [
       {
-        file: 'replica/state/applier.ts',
+        file: 'applier/applier.ts',
         find: 'isForbidden(work.access, decoded, work.timeMs)',
         replace: 'isForbidden(work.access, decoded, store.timeMs)',
       },
@@ -129,7 +129,7 @@ export const ACCESS: readonly Mutant[] = [
     expected: ['I12', 'I14'],
     mutations: [
       {
-        file: 'replica/state/applier.ts',
+        file: 'applier/applier.ts',
         find: 'tokens?.get(command.by.name)?.createdRevision',
         replace: 'tokens?.get(command.by.name)?.issuedRevision',
       },

@@ -31,7 +31,7 @@ export const BALLOTS: readonly Mutant[] = [
     expected: ['L1'],
     mutations: [
       {
-        file: 'paxos/acceptor-rules.ts',
+        file: 'paxos/acceptor-conditions.ts',
         find: MAY_ACCEPT,
         replace: MAY_ACCEPT.replace('isAtLeast(ballot, promised)', '!isAtLeast(promised, ballot)'),
       },
@@ -44,7 +44,7 @@ export const BALLOTS: readonly Mutant[] = [
     title: "the acceptor's rules compare only the rounds of ballots",
     expected: ['I1', 'I2', 'I3', 'I4', 'I5', 'I7'],
     mutations: [MAY_ACCEPT, MAY_PROMISE].map((find) => ({
-      file: 'paxos/acceptor-rules.ts',
+      file: 'paxos/acceptor-conditions.ts',
       find,
       replace: find.replace('isAtLeast(ballot, promised)', 'ballot.round >= promised.round'),
     })),

@@ -10,12 +10,12 @@ export const CLIENT_LEASES: readonly Mutant[] = [
     expected: ['I12', 'I14', 'I24'],
     mutations: [
       {
-        file: 'replica/state/applier.ts',
+        file: 'applier/applier.ts',
         find: 'readonly onFailed: (error: Error) => void;',
         replace: 'readonly onFailed: (error: Error) => void;\n  readonly clockMs?: () => number;',
       },
       {
-        file: 'replica/state/applier.ts',
+        file: 'applier/applier.ts',
         find: 'const { quotas, revision, timeMs } = work;',
         replace:
           'const { quotas, revision } = work;\n    const timeMs = this.#options.clockMs?.() ?? 0;',
@@ -85,7 +85,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
     expected: ['I12', 'I24'],
     mutations: [
       {
-        file: 'replica/writes/stamp.ts',
+        file: 'applier/stamp.ts',
         find: 'return ballot !== undefined && isHigher(before.ballot, ballot) ?',
         replace: "return command.type !== 'batch' && ballot && isHigher(before.ballot, ballot) ?",
       },

@@ -152,7 +152,7 @@ ${APPENDED}
         replace: '} else if (memberOf(genesis, from) !== undefined || incarnation === undefined) {',
       },
       {
-        file: 'storage/directory/genesis-rules.ts',
+        file: 'storage/directory/genesis-choice.ts',
         find: 'if (member.incarnation === incarnation) return undefined;',
         replace: "if (member.incarnation !== '') return undefined;",
       },

@@ -60,7 +60,7 @@ export const EPOCHS: readonly Mutant[] = [
     expected: ['I20', 'I11', 'I1', 'I14'],
     mutations: [
       {
-        file: 'paxos/reconfiguration/stop-rules.ts',
+        file: 'paxos/reconfiguration/stops.ts',
         find: '  core.ended = { slot, membership: command.membership };',
         replace: '',
       },

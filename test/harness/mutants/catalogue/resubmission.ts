@@ -1,4 +1,4 @@
-/** Writes that survive their leader (src/replica/writes/stamp.ts). See also O22. */
+/** Writes that survive their leader (src/applier/stamp.ts). See also O22. */
 import type { Mutant } from '../mutant.ts';
 import { CALM, SHORT_LOGS } from '../plans.ts';
 
@@ -10,7 +10,7 @@ export const RESUBMISSION: readonly Mutant[] = [
     expected: ['I12', 'I14'],
     mutations: [
       {
-        file: 'replica/state/applier.ts',
+        file: 'applier/applier.ts',
         find: 'isHigher(mark, ballot) ? []',
         replace: 'isHigher(ballot, ballot) && mark.round > 0 ? []',
       },
@@ -25,7 +25,7 @@ export const RESUBMISSION: readonly Mutant[] = [
     expected: ['I12'],
     mutations: [
       {
-        file: 'replica/writes/stamp.ts',
+        file: 'applier/stamp.ts',
         find: 'level >= WRITE_RESUBMISSION && isHigher(before, command.ballot)',
         replace: 'false',
       },
@@ -40,7 +40,7 @@ export const RESUBMISSION: readonly Mutant[] = [
     expected: ['I12'],
     mutations: [
       {
-        file: 'replica/writes/stamp.ts',
+        file: 'applier/stamp.ts',
         find: 'levelOf(command.membership) >= WRITE_RESUBMISSION ? ZERO_BALLOT : before',
         replace: 'before',
       },

@@ -70,7 +70,7 @@ ${FLUSH.replace('writes,', 'items,')}
     expected: ['I12'],
     mutations: [
       {
-        file: 'replica/state/applier.ts',
+        file: 'applier/applier.ts',
         find: 'timeMs,\n      wallMs',
         replace: 'timeMs: performance.now(), wallMs',
       },

@@ -59,9 +59,9 @@ export class Replica {`,
       },
       {
         file: 'replica/replica.ts',
-        find: "import { Applier } from './state/applier.ts';",
+        find: "import { Applier } from '../applier/applier.ts';",
         replace:
-          "import { isMet } from '../kv/apply.ts';\nimport { Applier } from './state/applier.ts';",
+          "import { isMet } from '../kv/apply.ts';\nimport { Applier } from '../applier/applier.ts';",
       },
     ],
     hints: [2],
@@ -74,7 +74,7 @@ export class Replica {`,
     expected: ['I14', 'I16'],
     mutations: [
       {
-        file: 'replica/state/applier.ts',
+        file: 'applier/applier.ts',
         find: 'for (const { id, answer } of work.answers) onAnswer(id, slot, answer);',
         replace: `for (const { id, answer } of work.answers) {
       const isPrev = answer.type === 'put' && answer.prev !== undefined;
@@ -92,7 +92,7 @@ export class Replica {`,
     expected: ['I12', 'I14', 'I16'],
     mutations: [
       {
-        file: 'replica/state/applier.ts',
+        file: 'applier/applier.ts',
         find: '      yield readBytes ?? COMMAND_BYTES;\n',
         replace: `      yield readBytes ?? COMMAND_BYTES;
       if (work.answers.at(-1)?.answer.type === 'conditionFailed') break;
@@ -108,7 +108,7 @@ export class Replica {`,
     expected: ['I12', 'I14', 'I16'],
     mutations: [
       {
-        file: 'replica/state/slot-work.ts',
+        file: 'applier/slot-work.ts',
         find: 'changed ?? undefined',
         replace: 'this.#store.itemToReplace(key)',
       },

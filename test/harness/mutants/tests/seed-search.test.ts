@@ -5,7 +5,7 @@
 import { describe, expect, test } from 'vitest';
 import { SeedSearch } from '../seed-search.ts';
 import { failureOf, isExpected } from '../verdict.ts';
-import { AssertionFailed } from '../../../../src/paxos/assert.ts';
+import { AssertionFailed } from '../../../../src/runtime/assert.ts';
 import { InvariantViolation, violationOf } from '../../simulator/ghost/invariant.ts';
 
 const I1 = { label: 'I1', message: 'I1: agreement' };

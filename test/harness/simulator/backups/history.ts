@@ -3,8 +3,8 @@ import { decodeCommand } from '../../../../src/kv/command-codec.ts';
 import { ZERO_BALLOT } from '../../../../src/paxos/ballot.ts';
 import { NEWEST_LEVEL } from '../../../../src/paxos/cluster-level.ts';
 import type { Command, Slot } from '../../../../src/paxos/command.ts';
-import { commandsToApply, wallMsOf } from '../../../../src/replica/state/applier.ts';
-import { ballotAfter } from '../../../../src/replica/writes/stamp.ts';
+import { commandsToApply, wallMsOf } from '../../../../src/applier/applier.ts';
+import { ballotAfter } from '../../../../src/applier/stamp.ts';
 
 export interface Start {
   readonly slot: Slot;

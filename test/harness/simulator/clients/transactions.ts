@@ -5,7 +5,7 @@ import type {
   Guard,
   Transaction,
 } from '../../../../src/kv/transactions/transaction.ts';
-import { unreachable } from '../../../../src/paxos/assert.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import type { Random } from '../random.ts';
 import { markedContent } from './content.ts';
 import { identifyingGuard } from './writes.ts';

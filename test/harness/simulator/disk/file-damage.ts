@@ -1,5 +1,5 @@
 /** What a bad disk does to the files of a state. */
-import { unreachable } from '../../../../src/paxos/assert.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import type { MemoryFiles } from '../../memory-storage/memory-files.ts';
 import { HEADER_BYTES } from '../../../../src/storage/engine/record.ts';
 import { isSameBytes } from '../ghost/proposals.ts';

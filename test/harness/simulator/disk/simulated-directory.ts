@@ -17,7 +17,7 @@ import type {
 import {
   type GenesisStored,
   judgeGenesis,
-} from '../../../../src/storage/directory/genesis-rules.ts';
+} from '../../../../src/storage/directory/genesis-choice.ts';
 import type { LogIdentity } from '../../../../src/storage/log/log-records.ts';
 
 export class SimulatedDirectory

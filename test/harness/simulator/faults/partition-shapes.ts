@@ -1,5 +1,5 @@
 /** The shapes of partitions, and which directed links each of them cuts. */
-import { unreachable } from '../../../../src/paxos/assert.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 
 export type Link = readonly [from: ReplicaId, to: ReplicaId];

@@ -17,7 +17,7 @@ import type { Quotas } from '../../../../src/kv/quotas/quota.ts';
 import { type Ballot, ZERO_BALLOT } from '../../../../src/paxos/ballot.ts';
 import type { Command, Slot } from '../../../../src/paxos/command.ts';
 import { type Level, levelOf, NEWEST_LEVEL } from '../../../../src/paxos/cluster-level.ts';
-import { unreachable } from '../../../../src/paxos/assert.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import { leaseAnswered } from '../probes/client-probes.ts';
 import { extendedAnswered } from '../probes/extended-probes.ts';
 import type { Probes } from '../probes/probes.ts';

@@ -2,7 +2,7 @@
  * The events of a trace that only the ghost knows: what is durable, chosen and applied, and who
  * leads.
  */
-import { unreachable } from '../../../../src/paxos/assert.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import { formatBallot, type ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { Slot } from '../../../../src/paxos/command.ts';
 import type { LogRecord } from '../../../../src/paxos/effects.ts';

@@ -1,5 +1,5 @@
 /** The error that ends a run at the first violated invariant. */
-import { AssertionFailed } from '../../../../src/paxos/assert.ts';
+import { AssertionFailed } from '../../../../src/runtime/assert.ts';
 
 /** A label at the beginning of a message, for example `I4`, `L3` or `P1a`. */
 const LABEL = /^[A-Z]\d+[a-z]?/;

@@ -3,7 +3,7 @@
  * command for each ballot and slot (I3), and one command for each slot that a quorum ever had (I1).
  * Nothing is taken back, even if a disk loses it later.
  */
-import { unreachable } from '../../../../src/paxos/assert.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import type { Ballot, ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { Command, Proposal, Slot } from '../../../../src/paxos/command.ts';
 import { isSameMembership } from '../../../../src/paxos/membership.ts';

@@ -1,7 +1,7 @@
 /** Probes for the answers that clients get. */
 import type { CommandAnswer } from '../../../../src/kv/answer.ts';
 import type { Operation } from '../../../../src/kv/operation.ts';
-import { unreachable } from '../../../../src/paxos/assert.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import type {
   NotDoneReason,
   ReadGrant,

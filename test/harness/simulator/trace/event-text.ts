@@ -1,5 +1,5 @@
 /** The text beside the lanes: messages and events in words. */
-import { unreachable } from '../../../../src/paxos/assert.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import type { MessageBody, ProposalBody, ReplicaTraceEvent } from './trace-event.ts';
 
 /** Further proposals of a message are only counted. */

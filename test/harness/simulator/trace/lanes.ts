@@ -7,7 +7,7 @@
  *     o-----x|   a message is lost          !   a fault;  #  it is down;  +  it is up again
  */
 import { type ArrowEnd, LaneRows } from '../../../../src/course/terminal/lane-rows.ts';
-import { unreachable } from '../../../../src/paxos/assert.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import { bodyText, replicaEventText, isQuiet, markOf } from './event-text.ts';
 import type {
   Chosen,

@@ -8,7 +8,7 @@ import type { LeaseOperation } from '../../../../src/kv/leases/lease-operations.
 import type { Condition, Operation } from '../../../../src/kv/operation.ts';
 import { END_OF_KEYS } from '../../../../src/kv/system-records.ts';
 import type { Action, Guard, Transaction } from '../../../../src/kv/transactions/transaction.ts';
-import { unreachable } from '../../../../src/paxos/assert.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import { formatBallot } from '../../../../src/paxos/ballot.ts';
 import type { Command, Proposal } from '../../../../src/paxos/command.ts';
 import type { PromiseMessage, Status } from '../../../../src/paxos/messages.ts';

@@ -1,7 +1,7 @@
 /** Lost, late, repeated, reordered, damaged or fragmented messages. */
 import { type Link, linksOf } from '../../simulator/faults/partition-shapes.ts';
 import type { Random } from '../../simulator/random.ts';
-import type { LinkRules } from '../../../../src/dev/links/link-rules.ts';
+import type { LinkRules } from '../../../../src/dev/links/fault-table.ts';
 import type { FaultContext, Fault } from '../fault.ts';
 import { applyRules } from './cut-links.ts';
 import { drawTarget, idsOf, namesOf } from './targets.ts';

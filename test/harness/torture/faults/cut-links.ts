@@ -2,7 +2,7 @@
  * Applies rules to directed links, and removes them again. Rules of other faults on the same link
  * stay, unless they are of the same kind.
  */
-import type { LinkRules } from '../../../../src/dev/links/link-rules.ts';
+import type { LinkRules } from '../../../../src/dev/links/fault-table.ts';
 import type { Links } from '../../../../src/dev/links/links.ts';
 import type { Link } from '../../simulator/faults/partition-shapes.ts';
 

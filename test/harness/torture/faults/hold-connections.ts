@@ -3,7 +3,7 @@
  */
 import { connect, type Socket } from 'node:net';
 import { readFileSync } from 'node:fs';
-import { unreachable } from '../../../../src/kv/unreachable.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 
 export const HOLDINGS = ['idle', 'slowHeaders', 'slowBody', 'slowRead'] as const;
 export type Holding = (typeof HOLDINGS)[number];

@@ -1,5 +1,5 @@
 /** Replicas are added, removed and replaced, under load and together with other faults. */
-import { unreachable } from '../../../../src/kv/unreachable.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';
 import { KILL } from './kill.ts';

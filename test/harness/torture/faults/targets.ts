@@ -1,6 +1,6 @@
 /** Chooses the replicas that a fault affects. */
 import type { Random } from '../../simulator/random.ts';
-import { unreachable } from '../../../../src/kv/unreachable.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import type { FaultContext } from '../fault.ts';
 import type { TortureReplica } from '../replica.ts';
 

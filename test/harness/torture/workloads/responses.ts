@@ -1,5 +1,5 @@
 /** Helpers for the requests of workloads, and the translation of responses into history events. */
-import { unreachable } from '../../../../src/kv/unreachable.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import { WrongResponse, type HttpResponse, type Outcome } from '../client.ts';
 import type { Ending } from '../recorder.ts';
 

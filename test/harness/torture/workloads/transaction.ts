@@ -4,7 +4,7 @@
  */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { z } from 'zod';
-import { unreachable } from '../../../../src/kv/unreachable.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import { WrongResponse, type HttpResponse, type Outcome, type Request } from '../client.ts';
 import type { Ending } from '../recorder.ts';
 import { endingOfWrite, JSON_BODY, jsonOf } from './responses.ts';

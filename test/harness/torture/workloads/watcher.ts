@@ -4,7 +4,7 @@
  * `/v1`, and the other way round.
  */
 import { z } from 'zod';
-import { unreachable } from '../../../../src/kv/unreachable.ts';
+import { unreachable } from '../../../../src/runtime/assert.ts';
 import type { EtcdApi } from '../../etcd-wire/wire.ts';
 import {
   openResponse,

@@ -8,7 +8,7 @@ import type { AccessOperation } from '../../../../../src/kv/access/access-operat
 import type { Rules } from '../../../../../src/kv/access/rules.ts';
 import type { ClientCommand, Operation } from '../../../../../src/kv/operation.ts';
 import type { Action, Transaction } from '../../../../../src/kv/transactions/transaction.ts';
-import { unreachable } from '../../../../../src/paxos/assert.ts';
+import { unreachable } from '../../../../../src/runtime/assert.ts';
 import type { UsersChange, UsersRefusal } from '../../../../../src/kv/access/users.ts';
 import { type ModelUsers, usersAfter } from './users-model.ts';
 

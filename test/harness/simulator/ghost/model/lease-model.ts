@@ -10,7 +10,7 @@ import type {
   LeaseOperation,
 } from '../../../../../src/kv/leases/lease-operations.ts';
 import type { Lifetime, RequestedLifetime } from '../../../../../src/kv/lifetime.ts';
-import { unreachable } from '../../../../../src/paxos/assert.ts';
+import { unreachable } from '../../../../../src/runtime/assert.ts';
 import type { Holding } from './access-model.ts';
 
 interface ModelLease {

@@ -12,7 +12,7 @@ import type {
   PutAction,
   Transaction,
 } from '../../../../../src/kv/transactions/transaction.ts';
-import { unreachable } from '../../../../../src/paxos/assert.ts';
+import { unreachable } from '../../../../../src/runtime/assert.ts';
 import { entriesIn, listed, looksAtAll, orderOf } from './list-model.ts';
 
 type Items = ReadonlyMap<string, Item>;

@@ -3,7 +3,7 @@
  * right label.
  */
 import { describe, expect, test } from 'vitest';
-import { AssertionFailed } from '../../../../../src/paxos/assert.ts';
+import { AssertionFailed } from '../../../../../src/runtime/assert.ts';
 import { startCore, step } from '../../../../../src/paxos/core.ts';
 import { NOTHING_RECOVERED } from '../../../../../src/paxos/core-state.ts';
 import { DEFAULT_CORE_LIMITS } from '../../../../../src/paxos/core-limits.ts';

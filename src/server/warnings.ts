@@ -1,21 +1,21 @@
 /** The warnings of a server beside those of its replica, and their lines in the log. */
-import type { ApiContext } from './api/api-context.ts';
-import type { Logger } from './monitoring/logger.ts';
-import type { Monitor } from './monitoring/metrics/monitor.ts';
-import { MissingLeases } from './monitoring/reports/missing-leases.ts';
-import { historyWarnings } from './monitoring/reports/history-age.ts';
-import { diskWarning } from './replica/capacity/disk-pressure.ts';
-import type { DiskSpace } from './replica/ports.ts';
-import { ignoredMembersWarning } from './replica/membership/ignored-members.ts';
-import type { Config } from './config/config.ts';
-import { type Notice, notice, textsOf } from './notices/notice.ts';
-import type { Host } from './host/host.ts';
-import { memoryWarnings } from './config/memory-warnings.ts';
-import type { Credentials } from './process/credentials.ts';
-import type { JwtIssuers } from './process/jwt-issuers.ts';
-import { openEtcdPortWarning, openPortWarning } from './process/open-port.ts';
-import type { HttpNetwork } from './transport/http-network.ts';
-import type { ReplicaStatus } from './host/api.ts';
+import type { ApiContext } from '../api/api-context.ts';
+import type { Logger } from '../monitoring/logger.ts';
+import type { Monitor } from '../monitoring/metrics/monitor.ts';
+import { MissingLeases } from '../monitoring/reports/missing-leases.ts';
+import { historyWarnings } from '../monitoring/reports/history-age.ts';
+import { diskWarning } from '../replica/capacity/disk-pressure.ts';
+import type { DiskSpace } from '../replica/ports.ts';
+import { ignoredMembersWarning } from '../replica/membership/ignored-members.ts';
+import type { Config } from '../config/config.ts';
+import { type Notice, notice, textsOf } from '../notices/notice.ts';
+import type { Host } from '../host/host.ts';
+import { memoryWarnings } from '../config/memory-warnings.ts';
+import type { Credentials } from '../process/credentials.ts';
+import type { JwtIssuers } from '../process/jwt-issuers.ts';
+import { openEtcdPortWarning, openPortWarning } from '../process/open-port.ts';
+import type { HttpNetwork } from '../transport/http-network.ts';
+import type { ReplicaStatus } from '../host/api.ts';
 
 interface Settings {
   readonly config: Config;

@@ -2,7 +2,7 @@
 import { QUOTA_LIST, QUOTAS_HEAD } from '../name-lists.ts';
 import { bytesOf } from '../quotas/apply-quotas.ts';
 import { encodeQuota, quotaKey, readQuotas } from '../quotas/quota-records.ts';
-import { listed, relist } from './list-rules.ts';
+import { listed, relist } from './list-check.ts';
 import { quoted, type RepairDraft } from './repair-draft.ts';
 
 const SET_AGAIN = 'dropped it. The prefix has no limit until you run "synod quota set"';

@@ -1,20 +1,20 @@
 /** Buffers the changes made by one slot's commands before they are applied to the store. */
-import type { AccessState } from '../../kv/access/access-records.ts';
-import type { CommandAnswer } from '../../kv/answer.ts';
-import type { Write } from '../../kv/apply-context.ts';
-import type { Authorship } from '../../kv/authorship.ts';
-import type { CommandId } from '../../kv/command-id.ts';
-import { type DeferredWrites, NO_DEFERRED_WRITES, withDeferred } from '../../kv/deferred-writes.ts';
-import type { Item } from '../../kv/item.ts';
-import type { KeyRange } from '../../kv/key-range.ts';
-import type { Key } from '../../kv/key.ts';
-import type { LeaseTimers } from '../../kv/leases/lease-timers.ts';
-import { Pace, type Pausable } from '../../kv/pausable.ts';
-import type { QuotaTable } from '../../kv/quotas/quota-table.ts';
-import { expanded } from '../../kv/range-deletes/bulk-deletes.ts';
-import { RangeTombstones } from '../../kv/range-deletes/range-tombstones.ts';
-import { END_OF_KEYS, isSystemKey } from '../../kv/system-records.ts';
-import type { RevisionWrites, State } from '../../storage/state/state.ts';
+import type { AccessState } from '../kv/access/access-records.ts';
+import type { CommandAnswer } from '../kv/answer.ts';
+import type { Write } from '../kv/apply-context.ts';
+import type { Authorship } from '../kv/authorship.ts';
+import type { CommandId } from '../kv/command-id.ts';
+import { type DeferredWrites, NO_DEFERRED_WRITES, withDeferred } from '../kv/deferred-writes.ts';
+import type { Item } from '../kv/item.ts';
+import type { KeyRange } from '../kv/key-range.ts';
+import type { Key } from '../kv/key.ts';
+import type { LeaseTimers } from '../kv/leases/lease-timers.ts';
+import { Pace, type Pausable } from '../kv/pausable.ts';
+import type { QuotaTable } from '../kv/quotas/quota-table.ts';
+import { expanded } from '../kv/range-deletes/bulk-deletes.ts';
+import { RangeTombstones } from '../kv/range-deletes/range-tombstones.ts';
+import { END_OF_KEYS, isSystemKey } from '../kv/system-records.ts';
+import type { RevisionWrites, State } from '../storage/state/state.ts';
 
 export type StoreBeforeSlot = Pick<
   State,

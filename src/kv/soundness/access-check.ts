@@ -3,7 +3,7 @@ import { ACCESS_KEY, switched, switchIn, tokenKey } from '../access/access-recor
 import { decodeUser, encodeUser, roleKey, userKey } from '../access/user-records.ts';
 import { ROOT } from '../access/users.ts';
 import { ACCESS_HEAD, ROLE_LIST, TOKEN_LIST, USER_LIST, USERS_HEAD } from '../name-lists.ts';
-import { listed, relist } from './list-rules.ts';
+import { listed, relist } from './list-check.ts';
 import { quoted, type RepairDraft } from './repair-draft.ts';
 
 const LISTS = {

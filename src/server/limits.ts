@@ -1,17 +1,17 @@
 /** Turns the settings into the limits of each part of the server. */
-import { DEFAULT_API_LIMITS } from './api/limits.ts';
-import { MAX_TTL_MS } from './kv/lifetime.ts';
-import type { Config } from './config/config.ts';
-import { LEADERLESS_TIMEOUTS } from './etcd/limits.ts';
-import type { EtcdPortOptions } from './etcd/port.ts';
-import type { HttpOptions } from './http/context.ts';
-import { DEFAULT_HTTP_LIMITS, type HttpLimits } from './http/limits.ts';
-import { DEFAULT_CORE_LIMITS } from './paxos/core-limits.ts';
-import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from './replica/limits.ts';
-import { maxConnectionsOf } from './config/connection-limit.ts';
-import { bufferSizesOf, keyMemoryOf, memoryLimitOf } from './config/memory-limit.ts';
-import type { DiskMarks } from './storage/directory/disk-monitor.ts';
-import type { OpeningOptions } from './storage/state/state-recovery.ts';
+import { DEFAULT_API_LIMITS } from '../api/limits.ts';
+import { MAX_TTL_MS } from '../kv/lifetime.ts';
+import type { Config } from '../config/config.ts';
+import { LEADERLESS_TIMEOUTS } from '../etcd/limits.ts';
+import type { EtcdPortOptions } from '../etcd/port.ts';
+import type { HttpOptions } from '../http/context.ts';
+import { DEFAULT_HTTP_LIMITS, type HttpLimits } from '../http/limits.ts';
+import { DEFAULT_CORE_LIMITS } from '../paxos/core-limits.ts';
+import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from '../replica/limits.ts';
+import { maxConnectionsOf } from '../config/connection-limit.ts';
+import { bufferSizesOf, keyMemoryOf, memoryLimitOf } from '../config/memory-limit.ts';
+import type { DiskMarks } from '../storage/directory/disk-monitor.ts';
+import type { OpeningOptions } from '../storage/state/state-recovery.ts';
 
 /**
  * The fractions of the shutdown timeout (`closeMs`) for draining requests and for closing the

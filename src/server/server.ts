@@ -3,26 +3,19 @@
  * and the client port in this order, and closes them in reverse.
  */
 import { randomBytes } from 'node:crypto';
-import { setLogLevel } from './monitoring/logger.ts';
-import { tlsFailureLog } from './certificates/failure-log.ts';
-import { etcdAddressOf } from './config/etcd-settings.ts';
-import { probeAddressOf } from './config/probe-address.ts';
-import type { HttpOptions } from './http/context.ts';
-import { buildProbePort } from './http/probe-port.ts';
-import { buildHttpServer, type HttpServer } from './http/server.ts';
-import { bufferSizesOf } from './config/memory-limit.ts';
-import { diskMarks, httpLimits, limitsShown, stopMsOf } from './server-limits.ts';
-import { openDataDirectory } from './storage/directory/data-directory.ts';
-import { openDiskMonitor } from './storage/directory/disk-monitor.ts';
-import { releaseReservesForStart } from './storage/directory/reserve-file.ts';
-import {
-  CHORES,
-  CLOCK,
-  hostNamesOf,
-  ownEtcdUrl,
-  Parts,
-  type ServerOptions,
-} from './server-parts.ts';
+import { setLogLevel } from '../monitoring/logger.ts';
+import { tlsFailureLog } from '../certificates/failure-log.ts';
+import { etcdAddressOf } from '../config/etcd-settings.ts';
+import { probeAddressOf } from '../config/probe-address.ts';
+import type { HttpOptions } from '../http/context.ts';
+import { buildProbePort } from '../http/probe-port.ts';
+import { buildHttpServer, type HttpServer } from '../http/server.ts';
+import { bufferSizesOf } from '../config/memory-limit.ts';
+import { diskMarks, httpLimits, limitsShown, stopMsOf } from './limits.ts';
+import { openDataDirectory } from '../storage/directory/data-directory.ts';
+import { openDiskMonitor } from '../storage/directory/disk-monitor.ts';
+import { releaseReservesForStart } from '../storage/directory/reserve-file.ts';
+import { CHORES, CLOCK, hostNamesOf, ownEtcdUrl, Parts, type ServerOptions } from './parts.ts';
 
 export interface Server {
   /**
@@ -40,14 +33,13 @@ export async function openServer(options: ServerOptions): Promise<Server> {
     for (let close = opened.pop(); close !== undefined; close = opened.pop()) await close();
   };
   try {
-    const { config, logger } = options;
+    const { batchThread, config, logger } = options;
     const { dataDir, limits, replicaId } = config;
     if (await releaseReservesForStart(dataDir)) {
       logger.warn('the disk is full; deleted the reserve files to make space for the start');
     }
     // Lower the free-space threshold by the size of the ballast file, which may still be on disk.
     const minFreeBytes = limits.diskHardBytes - limits.diskReserveBytes;
-    const batchThread = new URL('storage/database/batch-thread.js', import.meta.url);
     const { writeBufferBytes } = bufferSizesOf(limits);
     const directory = await openDataDirectory(dataDir, {
       replicaId,
@@ -63,7 +55,7 @@ export async function openServer(options: ServerOptions): Promise<Server> {
     });
     opened.push(() => diskSpace.close());
     const etcdAddress = etcdAddressOf(config);
-    const etcdCode = etcdAddress && (await import('./etcd/port.ts'));
+    const etcdCode = etcdAddress && (await import('../etcd/port.ts'));
     const parts = new Parts(options, { directory, diskSpace, etcdCode });
     const { api, etcd, host, monitor, network } = parts;
     opened.push(() => monitor.close());

@@ -2,7 +2,7 @@
  * What a stop, the command that ends an epoch (epochs.ts), means for each role. Nothing above it is
  * proposed or delivered (I20), and no read is confirmed while it is open (I15).
  */
-import { assert } from '../assert.ts';
+import { assert } from '../../runtime/assert.ts';
 import { type Ballot, isAtLeast, type ReplicaId } from '../ballot.ts';
 import type { Command, Proposal, Slot } from '../command.ts';
 import type { CoreState, Leader } from '../core-state.ts';

@@ -1,6 +1,6 @@
 /** Graceful shutdown: hand over leadership, finish pending requests, write the state. */
 import { describe, expect, test } from 'vitest';
-import { CalmWorld, Pending, put } from './calm-world.ts';
+import { CalmWorld, Pending, put } from '../replica/calm-world.ts';
 import type { ReplicaId } from '../../src/paxos/ballot.ts';
 
 function closed(world: CalmWorld, id: number): Pending<void> {

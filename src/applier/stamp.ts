@@ -10,13 +10,13 @@
  * Paxos alone does not give this. A command that only the old leader had accepted can be missed by
  * the next leader, and be inherited by the one after it.
  */
-import { ballotOfBatch } from '../../kv/batch-codec.ts';
-import { type Ballot, isHigher, isSame, ZERO_BALLOT } from '../../paxos/ballot.ts';
-import { WRITE_RESUBMISSION } from '../../levels/gates.ts';
-import { type Level, levelOf } from '../../paxos/cluster-level.ts';
-import type { Command } from '../../paxos/command.ts';
-import { type Epoch, FIRST_EPOCH, type Membership } from '../../paxos/membership.ts';
-import { unreachable } from '../../paxos/assert.ts';
+import { ballotOfBatch } from '../kv/batch-codec.ts';
+import { type Ballot, isHigher, isSame, ZERO_BALLOT } from '../paxos/ballot.ts';
+import { WRITE_RESUBMISSION } from '../levels/gates.ts';
+import { type Level, levelOf } from '../paxos/cluster-level.ts';
+import type { Command } from '../paxos/command.ts';
+import { type Epoch, FIRST_EPOCH, type Membership } from '../paxos/membership.ts';
+import { unreachable } from '../runtime/assert.ts';
 
 export interface Stamp {
   readonly epoch: Epoch;

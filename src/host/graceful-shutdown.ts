@@ -3,9 +3,9 @@
  * pending requests finish, and writes the state to the disk. Only then does it stop.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
-import { bestSuccessor } from './membership/successor-rules.ts';
+import { bestSuccessor } from '../replica/membership/successor-rules.ts';
 import type { Clock, Scheduler } from '../runtime/clock.ts';
-import type { Replica } from './replica.ts';
+import type { Replica } from '../replica/replica.ts';
 
 /** Poll interval while shutdown waits for the handover or for pending requests. */
 const POLL_MS = 10;

@@ -7,15 +7,15 @@
  * limited number of keys per event-loop turn, to leave time for heartbeats and reads. No change of
  * the slot is visible until the last step, and the next slot waits until then.
  */
-import type { StoredLineage } from '../../storage/state/lineage.ts';
-import type { KeysQuery, StateChange } from '../../storage/state/state.ts';
-import { isForbidden, limitedLeaseUser } from '../../kv/access/access-check.ts';
-import { isAccessOperation } from '../../kv/access/access-codec.ts';
-import { accessAfter, type AccessState } from '../../kv/access/access-records.ts';
-import { type LeaseUser, usesForeignLease } from '../../kv/access/foreign-leases.ts';
-import type { CommandAnswer } from '../../kv/answer.ts';
-import { type CommandLimits, commandSteps, plainOperation } from '../../kv/apply-command.ts';
-import { applyToKey } from '../../kv/apply.ts';
+import type { StoredLineage } from '../storage/state/lineage.ts';
+import type { KeysQuery, StateChange } from '../storage/state/state.ts';
+import { isForbidden, limitedLeaseUser } from '../kv/access/access-check.ts';
+import { isAccessOperation } from '../kv/access/access-codec.ts';
+import { accessAfter, type AccessState } from '../kv/access/access-records.ts';
+import { type LeaseUser, usesForeignLease } from '../kv/access/foreign-leases.ts';
+import type { CommandAnswer } from '../kv/answer.ts';
+import { type CommandLimits, commandSteps, plainOperation } from '../kv/apply-command.ts';
+import { applyToKey } from '../kv/apply.ts';
 import {
   type Applying,
   DELETED_PER_CHANGED,
@@ -23,23 +23,23 @@ import {
   type ValueRead,
   type View,
   type Write,
-} from '../../kv/apply-context.ts';
-import { authorshipOf } from '../../kv/authorship.ts';
-import { ballotOfBatch, decodeBatch, wallMsOfBatch } from '../../kv/batch-codec.ts';
-import { decodeCommand } from '../../kv/command-codec.ts';
-import type { CommandId } from '../../kv/command-id.ts';
-import { valueLength } from '../../kv/item.ts';
-import type { Key } from '../../kv/key.ts';
-import { mergeKeys } from '../../kv/merge-keys.ts';
-import type { ClientCommand } from '../../kv/operation.ts';
-import { KEY_BYTES, type Pausable, runToEnd } from '../../kv/pausable.ts';
-import { charged } from '../../kv/quotas/apply-quotas.ts';
-import { QuotaTable } from '../../kv/quotas/quota-table.ts';
-import type { Quotas } from '../../kv/quotas/quota.ts';
-import { areInMemory, usedByAction } from '../../kv/used-values.ts';
-import { assert } from '../../paxos/assert.ts';
-import { type Ballot, isHigher } from '../../paxos/ballot.ts';
-import type { Command, Slot } from '../../paxos/command.ts';
+} from '../kv/apply-context.ts';
+import { authorshipOf } from '../kv/authorship.ts';
+import { ballotOfBatch, decodeBatch, wallMsOfBatch } from '../kv/batch-codec.ts';
+import { decodeCommand } from '../kv/command-codec.ts';
+import type { CommandId } from '../kv/command-id.ts';
+import { valueLength } from '../kv/item.ts';
+import type { Key } from '../kv/key.ts';
+import { mergeKeys } from '../kv/merge-keys.ts';
+import type { ClientCommand } from '../kv/operation.ts';
+import { KEY_BYTES, type Pausable, runToEnd } from '../kv/pausable.ts';
+import { charged } from '../kv/quotas/apply-quotas.ts';
+import { QuotaTable } from '../kv/quotas/quota-table.ts';
+import type { Quotas } from '../kv/quotas/quota.ts';
+import { areInMemory, usedByAction } from '../kv/used-values.ts';
+import { assert } from '../runtime/assert.ts';
+import { type Ballot, isHigher } from '../paxos/ballot.ts';
+import type { Command, Slot } from '../paxos/command.ts';
 import {
   AUTHORS,
   BULK_DELETES,
@@ -49,11 +49,11 @@ import {
   RESPONSE_GENERATIONS,
   TEAM_ISOLATION,
   WAITING_ANSWERS,
-} from '../../levels/gates.ts';
-import { type Level, levelOf } from '../../paxos/cluster-level.ts';
-import type { Membership } from '../../paxos/membership.ts';
+} from '../levels/gates.ts';
+import { type Level, levelOf } from '../paxos/cluster-level.ts';
+import type { Membership } from '../paxos/membership.ts';
 import { SlotWork, type StoreBeforeSlot } from './slot-work.ts';
-import { ballotAfter, timeAfter } from '../writes/stamp.ts';
+import { ballotAfter, timeAfter } from './stamp.ts';
 
 /** The part of the state store that the applier uses. */
 export interface AppliedStore extends StoreBeforeSlot {
@@ -479,7 +479,7 @@ function keysOf(
 
 /**
  * The commands to apply for a slot. A batch from a ballot below the latest leader's is skipped, as
- * its commands may have been resubmitted (writes/stamp.ts). The ballots are comparable because a
+ * its commands may have been resubmitted (applier/stamp.ts). The ballots are comparable because a
  * batch is only chosen in the epoch of its ballot.
  */
 export function commandsToApply(command: Command, mark: Ballot): readonly Uint8Array[] {
