@@ -16,11 +16,15 @@ import {
   expectedOf,
   guardedContentsOf,
 } from '../released/contents.ts';
-import { RELEASES } from '../released/releases.ts';
+import { LAST_RELEASE, RELEASES } from '../released/releases.ts';
 import { layOutCluster } from '../support/cluster.ts';
 import { LauncherProcess, makeFolder, runProgram } from './launcher.ts';
 import { SynodCommand } from './synod-command.ts';
 import { ACCESS_CONTROL } from '../../src/levels/gates.ts';
+
+const METRICS = readFileSync(`test/released/${LAST_RELEASE.commit}/metrics.txt`, 'utf8')
+  .trim()
+  .split('\n');
 
 /** `becomeReady` would need a token, because it asks for the reasons. */
 async function start(replica: ReplicaProcess): Promise<void> {
@@ -115,9 +119,9 @@ describe.each([
   { release: 'ed42f289', keys: 221, migrates: false },
   { release: '7c04b8f4', keys: 222, migrates: false },
   { release: '9596f204', keys: 222, migrates: false },
+  { release: '587d6594', keys: 223, migrates: false },
 ])('release $release', ({ release, keys, migrates }) => {
   const expected = expectedOf(release);
-  const metrics = readFileSync(`test/released/${release}/metrics.txt`, 'utf8').trim().split('\n');
   const environment = { SYNOD_ADMIN_TOKEN: ADMIN_TOKEN };
   const headers = bearer(ADMIN_TOKEN);
   const putAt = async ({ clientUrl }: ReplicaProcess): Promise<number> =>
@@ -146,52 +150,55 @@ describe.each([
         expect(await guardedContentsOf(release, replica)).toEqual(expected);
       for (const replica of replicas) {
         expect(await putAt(replica)).toBe(replica.id === 1 ? 201 : 200);
-        expect(await metricsOf(replica)).toEqual(expect.arrayContaining(metrics));
+        expect(await metricsOf(replica)).toEqual(expect.arrayContaining(METRICS));
       }
     },
   );
 });
 
-describe.each(['ed42f289', '7c04b8f4', '9596f204'])('the archive of release %s', (release) => {
-  const environment = { SYNOD_ADMIN_TOKEN: ADMIN_TOKEN };
+describe.each(['ed42f289', '7c04b8f4', '9596f204', '587d6594'])(
+  'the archive of release %s',
+  (release) => {
+    const environment = { SYNOD_ADMIN_TOKEN: ADMIN_TOKEN };
 
-  function unpacked(): string {
-    const folder = makeFolder();
-    unpack(`test/released/${release}/archive.tar.br`, folder);
-    return join(folder, 'archive');
-  }
+    function unpacked(): string {
+      const folder = makeFolder();
+      unpack(`test/released/${release}/archive.tar.br`, folder);
+      return join(folder, 'archive');
+    }
 
-  it('can be restored', async () => {
-    const { replica } = await restored(release, environment, unpacked());
-    expect(await guardedContentsOf(release, replica)).toEqual(expectedAfterRestore(release));
-  });
-
-  it('continues through the upgrade', async () => {
-    const [folder, archive] = [makeFolder(), unpacked()];
-    unpack(`test/released/${release}/closed.tar.br`, folder);
-    const urls = (await startReplicas(folder, environment)).map(({ clientUrl }) => clientUrl);
-    const tokenFile = join(folder, 'token');
-    writeFileSync(tokenFile, ADMIN_TOKEN, { mode: 0o600 });
-    const synod = new SynodCommand(urls, { SYNOD_TOKEN_FILE: tokenFile });
-    const files = () => readdirSync(archive, { recursive: true, encoding: 'utf8' });
-    const logFiles = () => files().filter((name) => name.endsWith('.log')).length;
-    const released = logFiles();
-    const follower = synod.start(['backup', '--follow', archive]);
-    await synod.output('put', 'before', '1');
-    await waitFor(() => logFiles() > released || undefined, {
-      what: 'a new log file',
-      limitMs: READY_LIMIT_MS,
+    it('can be restored', async () => {
+      const { replica } = await restored(release, environment, unpacked());
+      expect(await guardedContentsOf(release, replica)).toEqual(expectedAfterRestore(release));
     });
-    await raiseLevel(`${urls[0]}`, bearer(ADMIN_TOKEN));
-    await synod.output('put', 'after', '1');
-    follower.signal('SIGTERM');
-    expect(await follower.ended).toMatchObject({ status: 0 });
-    // Without newer bases, the replay needs the log files of both versions.
-    const bases = files().filter((name) => name.includes('/bases/'));
-    for (const name of bases.toSorted().slice(1)) rmSync(join(archive, name));
-    expect(await exported(synod, '--from', archive)).toBe(await exported(synod));
-  });
-});
+
+    it('continues through the upgrade', async () => {
+      const [folder, archive] = [makeFolder(), unpacked()];
+      unpack(`test/released/${release}/closed.tar.br`, folder);
+      const urls = (await startReplicas(folder, environment)).map(({ clientUrl }) => clientUrl);
+      const tokenFile = join(folder, 'token');
+      writeFileSync(tokenFile, ADMIN_TOKEN, { mode: 0o600 });
+      const synod = new SynodCommand(urls, { SYNOD_TOKEN_FILE: tokenFile });
+      const files = () => readdirSync(archive, { recursive: true, encoding: 'utf8' });
+      const logFiles = () => files().filter((name) => name.endsWith('.log')).length;
+      const released = logFiles();
+      const follower = synod.start(['backup', '--follow', archive]);
+      await synod.output('put', 'before', '1');
+      await waitFor(() => logFiles() > released || undefined, {
+        what: 'a new log file',
+        limitMs: READY_LIMIT_MS,
+      });
+      await raiseLevel(`${urls[0]}`, bearer(ADMIN_TOKEN));
+      await synod.output('put', 'after', '1');
+      follower.signal('SIGTERM');
+      expect(await follower.ended).toMatchObject({ status: 0 });
+      // Without newer bases, the replay needs the log files of both versions.
+      const bases = files().filter((name) => name.includes('/bases/'));
+      for (const name of bases.toSorted().slice(1)) rmSync(join(archive, name));
+      expect(await exported(synod, '--from', archive)).toBe(await exported(synod));
+    });
+  },
+);
 
 it.each(RELEASES)(
   'a backup of $commit is restored whole, and a second restore gives out no number twice',

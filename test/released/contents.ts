@@ -15,6 +15,7 @@ const LINE = z.looseObject({
 });
 const LEASE = z.object({ id: z.string(), keys: z.array(z.unknown()) });
 const HISTORY = z.object({ items: z.array(z.unknown()).optional() });
+const AUTHORSHIP = z.object({ authors: z.unknown().optional(), notes: z.unknown().optional() });
 const LOCK = z.object({ fence: z.number() });
 
 const TOKENS = z.object({
@@ -54,6 +55,8 @@ export interface Contents {
   readonly lease: unknown;
   /** The id, priority and read lease of each member, since version 0.6.0. */
   readonly members?: unknown;
+  /** The authors and notes in the history of one key, since version 0.8.0. */
+  readonly authors?: unknown;
 }
 
 export function expectedOf(release: string): Contents {
@@ -64,7 +67,8 @@ export function expectedOf(release: string): Contents {
 export function expectedAfterRestore(release: string): object {
   const expected = expectedOf(release);
   const members = expected.members === undefined ? undefined : [[1, 0, 0]];
-  return { ...expected, history: expect.anything(), members };
+  const authors = expected.authors === undefined ? undefined : expect.anything();
+  return { ...expected, history: expect.anything(), members, authors };
 }
 
 /** Of the data of release 1af4307. */
@@ -134,6 +138,12 @@ export async function guardedContentsOf(
       tokens: ACCESS.parse(await json('/v1/access')).tokens.filter(({ name }) =>
         ['team', 'declared'].includes(name),
       ),
+    }),
+    ...('authors' in expectedOf(release) && {
+      authors: AUTHORSHIP.parse(await json('/v1/history/app%2Fnoted')),
+      pagedTokens: ACCESS.parse(await json('/v1/access')).tokens.filter(({ name }) =>
+        name.startsWith('paged-'),
+      ).length,
     }),
   };
 }

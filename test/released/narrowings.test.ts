@@ -2,10 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { narrowings } from './narrowings.ts';
+import { LAST_RELEASE } from './releases.ts';
 
 type Path = readonly (string | number)[];
 
-const text = readFileSync('test/released/1af4307/openapi.json', 'utf8');
+const text = readFileSync(`test/released/${LAST_RELEASE.commit}/openapi.json`, 'utf8');
 const document = JSON.parse(text);
 
 /** Returns the document with a different value at this path, or with none. */

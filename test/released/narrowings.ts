@@ -129,8 +129,6 @@ function shapeOf(parts: readonly Json[]): Shape {
       );
     }
     for (const rule of [...LOWER_BOUNDS, ...UPPER_BOUNDS, ...OTHER_RULES]) {
-      // No integer of the API has ever had more than 53 bits.
-      if (rule === 'format' && part[rule] === 'int64') continue;
       if (part[rule] !== undefined) rules.set(rule, JSON.stringify(part[rule]));
     }
   }
@@ -143,13 +141,6 @@ function shapeOf(parts: readonly Json[]): Shape {
     isClosed: parts.some((part) => part['additionalProperties'] === false),
     rules,
   };
-}
-
-/** In a query, a boolean that may be empty is one of three texts. */
-function asSent(parameter: Json): Json {
-  const isBoolean = objectAt(parameter, 'schema')['type'] === 'boolean';
-  if (!isBoolean || parameter['allowEmptyValue'] !== true) return parameter;
-  return { ...parameter, schema: { type: 'string', enum: ['', 'true', 'false'] } };
 }
 
 function common(left: readonly string[] | undefined, right: readonly string[]): readonly string[] {
@@ -179,7 +170,7 @@ export function narrowings(before: Json, now: Json): readonly string[] {
       new Map(
         listAt(operation, 'parameters')
           .filter(isObject)
-          .map((one) => asSent(from.at(one).resolved.json))
+          .map((one) => from.at(one).resolved.json)
           .map((one) => [`${String(one['in'])} parameter ${String(one['name'])}`, one]),
       );
     const [olds, news] = [parametersOf(earlier, old), parametersOf(later, next)];
