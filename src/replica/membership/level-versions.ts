@@ -1,22 +1,17 @@
 /**
- * Derives the cluster levels (paxos/cluster-level.ts) that a replica supports from its version.
- * Replicas cannot report a level directly, since version 0.1.0 rejects messages with unknown
- * fields. But every status message and probe response contains the version.
+ * Which cluster level (paxos/cluster-level.ts) a replica supports. It follows from the version,
+ * which every status message and probe response contains.
  */
-import { FIRST_LEVEL, type Level } from '../../paxos/cluster-level.ts';
+import { FIRST_LEVEL, type Level, OLDEST_SERVED_LEVEL } from '../../paxos/cluster-level.ts';
+import { assert } from '../../runtime/assert.ts';
 
 /** The first version that supports each cluster level, newest first. */
 const KNOWN_SINCE: readonly { readonly level: Level; readonly since: readonly number[] }[] = [
-  { level: 8, since: [0, 8, 0] },
-  { level: 7, since: [0, 7, 0] },
-  { level: 6, since: [0, 6, 0] },
-  { level: 5, since: [0, 5, 0] },
-  { level: 4, since: [0, 4, 0] },
-  { level: 3, since: [0, 3, 0] },
-  { level: 2, since: [0, 2, 0] },
+  { level: 9, since: [0, 9, 0] },
+  { level: OLDEST_SERVED_LEVEL, since: [0, 8, 0] },
 ];
 
-/** The highest cluster level that a version supports. An unknown version gets the first level. */
+/** The highest cluster level that a version supports. An older or unknown one gets the first. */
 export function newestLevelOf(version: string): Level {
   const numbers = /^(\d+)\.(\d+)\.(\d+)/.exec(version)?.slice(1).map(Number);
   if (numbers === undefined) return FIRST_LEVEL;
@@ -27,7 +22,8 @@ export function newestLevelOf(version: string): Level {
 /** The first version that supports a cluster level. */
 export function firstVersionOf(level: Level): string {
   const known = KNOWN_SINCE.findLast((one) => one.level >= level);
-  return known?.since.join('.') ?? '0.1.0';
+  assert(known !== undefined, 'each level has a version');
+  return known.since.join('.');
 }
 
 function isAtLeast(version: readonly number[], since: readonly number[]): boolean {
