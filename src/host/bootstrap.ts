@@ -35,7 +35,7 @@ import {
 } from '../paxos/membership.ts';
 import type { BootstrapMessage, Introduce } from '../transport/messages/messages.ts';
 import type { Network } from '../transport/network.ts';
-import { newestLevelOf } from '../replica/membership/level-versions.ts';
+import { newestLevelOf } from '../levels/level-versions.ts';
 
 export interface InitialMember {
   readonly id: ReplicaId;

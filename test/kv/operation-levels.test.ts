@@ -7,7 +7,7 @@ import type { Action, Guard } from '../../src/kv/transactions/transaction.ts';
 import { RELEASED_VERSIONS, unknownIn } from '../harness/simulator/replica/released-shapes.ts';
 import { anyCommand } from './samples.ts';
 import { levelNeededBy } from '../../src/levels/operation-levels.ts';
-import { newestLevelOf } from '../../src/replica/membership/level-versions.ts';
+import { newestLevelOf } from '../../src/levels/level-versions.ts';
 
 function doing(whenMet: readonly Action[], guards: readonly Guard[] = []) {
   return { type: 'transaction', guards, whenMet } as const;

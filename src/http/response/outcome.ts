@@ -17,7 +17,7 @@ import type { Operation } from '../../kv/operation.ts';
 import { ETCD_OPERATIONS, LONG_KEYS } from '../../levels/gates.ts';
 import type { Level } from '../../paxos/cluster-level.ts';
 import { MEMORY_REFUSAL, RESPONSE_REFUSAL } from '../../replica/capacity/memory-pressure.ts';
-import { firstVersionOf } from '../../replica/membership/level-versions.ts';
+import { firstVersionOf } from '../../levels/level-versions.ts';
 import { SHORT_KEY_BYTES } from '../../kv/key.ts';
 import { longestKeyOf } from '../../kv/long-keys.ts';
 import { unreachable } from '../../runtime/assert.ts';

@@ -11,7 +11,7 @@ import type {
   QuorumReport,
 } from '../../transport/membership-request.ts';
 import type { MemberStatus } from '../peers/peers.ts';
-import { firstVersionOf, newestLevelOf } from './level-versions.ts';
+import { firstVersionOf, newestLevelOf } from '../../levels/level-versions.ts';
 import { promotionRefusal, quorumRefusal, reportOf } from './change-rules.ts';
 
 /** Clock skew that causes a warning. Skew is safe, but makes replicas' logs hard to compare. */

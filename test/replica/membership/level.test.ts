@@ -4,7 +4,7 @@ import { levelOf, NEWEST_LEVEL } from '../../../src/paxos/cluster-level.ts';
 import { levelProblem } from '../../../src/replica/membership/change-report.ts';
 import type { MemberStatus } from '../../../src/replica/peers/peers.ts';
 import { levelWarning } from '../../../src/host/status.ts';
-import { firstVersionOf, newestLevelOf } from '../../../src/replica/membership/level-versions.ts';
+import { firstVersionOf, newestLevelOf } from '../../../src/levels/level-versions.ts';
 import type { MembershipOutcome } from '../../../src/transport/membership-request.ts';
 import type { SimulatedReplica } from '../../harness/simulator/replica/simulated-replica.ts';
 import { CalmWorld, Pending, put } from '../calm-world.ts';

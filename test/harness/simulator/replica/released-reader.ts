@@ -5,7 +5,7 @@
 import { decodeBatch } from '../../../../src/kv/batch-codec.ts';
 import { decodeCommand } from '../../../../src/kv/command-codec.ts';
 import type { Command } from '../../../../src/paxos/command.ts';
-import { newestLevelOf } from '../../../../src/replica/membership/level-versions.ts';
+import { newestLevelOf } from '../../../../src/levels/level-versions.ts';
 import { DamagedStateError } from '../../../../src/storage/database/storage-error.ts';
 import type { RecoveredLog } from '../../../../src/storage/log/acceptor-log.ts';
 import { decodeRecords } from '../../../../src/storage/state/snapshot-chunk.ts';

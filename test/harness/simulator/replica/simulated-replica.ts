@@ -9,7 +9,7 @@ import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import { levelOf, NEWEST_LEVEL } from '../../../../src/paxos/cluster-level.ts';
 import { LONG_ITEMS } from '../../../../src/levels/gates.ts';
 import type { Membership } from '../../../../src/paxos/membership.ts';
-import { firstVersionOf } from '../../../../src/replica/membership/level-versions.ts';
+import { firstVersionOf } from '../../../../src/levels/level-versions.ts';
 import type { OpenedStorage } from '../../../../src/storage/opened-storage.ts';
 import { DiskFullError } from '../../../../src/storage/database/storage-error.ts';
 import type { MigrationOptions } from '../../../../src/storage/legacy-store/migration/migration.ts';
