@@ -15,7 +15,7 @@ import { UsageError } from '../process/exit-status.ts';
 import { messageOf } from '../runtime/errors.ts';
 import { StorageError } from '../storage/database/storage-error.ts';
 import { readGenesis, readIdentity, readLatest } from '../storage/directory/directory-reader.ts';
-import { readFileIfThere } from '../storage/directory/durable-file.ts';
+import { readFileIfThere } from '../storage/directory/optional-file.ts';
 import { syncDirectory } from '../runtime/durable-directory.ts';
 import type { NewReplica } from '../storage/directory/new-cluster.ts';
 import type { ClusterRecord } from './cluster-record.ts';

@@ -5,7 +5,7 @@
  * command with an empty directory: decommissioned directories can still be read.
  */
 import { accessSync, constants, rmSync } from 'node:fs';
-import { rename, rm, writeFile } from 'node:fs/promises';
+import { streamDurableFile } from '../runtime/durable-file.ts';
 import type { CommandAnswer } from '../kv/answer.ts';
 import type { Flaw } from '../kv/soundness/repair-draft.ts';
 import { ZERO_BALLOT } from '../paxos/ballot.ts';
@@ -96,8 +96,8 @@ export async function saveAsBackup(
     ({ directory }) => directory.genesis?.clusterId ?? [],
   );
   const database = await openLevelDatabase(scratch);
-  const partial = `${file}.partial`;
-  ifInterrupted?.(() => rmSync(partial, { force: true }));
+  const draft = `${file}.partial`;
+  ifInterrupted?.(() => rmSync(draft, { force: true }));
   try {
     const { engine, repairs } = await recoverState(read, plan, database, {
       clusterId,
@@ -107,15 +107,14 @@ export async function saveAsBackup(
     await flushState(engine);
     const saved = await checkWhileStoring(
       backupOf(engine, { clusterId, epoch: plan.highestEpoch }, firstLevelOf(read)),
-      async (bytes) => {
-        await writeFile(partial, bytes, { mode: 0o600, flush: true });
-        ifInterrupted?.(() => rmSync(file, { force: true }));
-        await rename(partial, file);
-      },
+      (bytes) =>
+        streamDurableFile(file, bytes, {
+          draft,
+          beforeMove: () => ifInterrupted?.(() => rmSync(file, { force: true })),
+        }),
     );
     return { ...saved, repairs };
   } finally {
-    await rm(partial, { force: true });
     await database.close();
   }
 }

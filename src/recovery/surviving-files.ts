@@ -14,7 +14,7 @@ import {
   parseStateNumber,
   parseSuspicion,
 } from '../storage/directory/directory-files.ts';
-import { readFileIfThere } from '../storage/directory/durable-file.ts';
+import { readFileIfThere } from '../storage/directory/optional-file.ts';
 import { readDecommission } from '../storage/directory/decommission.ts';
 import { isDamagedState } from '../storage/state/damaged-state.ts';
 import { stateNameOf, stateNumberOf } from '../storage/state/state-directories.ts';

@@ -5,6 +5,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { makeDurableDirectory, syncDirectory } from './durable-directory.ts';
+import { writeDurableFile } from './durable-file.ts';
 
 export interface UserFile {
   readonly path: string;
@@ -32,12 +33,12 @@ export function syncFolder(folder: string): void {
 /** Creates a file, or replaces it. Through a link, it replaces the link's target. */
 export function replaceFile(file: UserFile): void {
   const target = fs.existsSync(file.path) ? fs.realpathSync(file.path) : file.path;
-  withDraft({ ...file, path: target }, (draft) => fs.renameSync(draft, target));
+  write({ ...file, path: target }, fs.renameSync);
 }
 
 /** Creates a file. Throws `EEXIST` if there is one. */
 export function createFile(file: UserFile): void {
-  withDraft(file, (draft) => {
+  write(file, (draft) => {
     if (!isSupported(() => fs.linkSync(draft, file.path))) writeNew(file);
   });
 }
@@ -104,21 +105,16 @@ function endReplacement(folder: string): void {
   fs.rmSync(work, { recursive: true, force: true });
 }
 
-function withDraft(file: UserFile, publish: (draft: string) => void): void {
-  const folder = path.dirname(file.path);
+function write(file: UserFile, move: (draft: string, file: string) => void): void {
   // The global loads on first use. An import would slow down each command that only reads a context.
   const random = Buffer.from(crypto.getRandomValues(new Uint8Array(6)));
-  const draft = path.join(folder, `.synod-${random.toString('hex')}.new`);
+  const draft = path.join(path.dirname(file.path), `.synod-${random.toString('hex')}.new`);
   try {
-    writeNew({ ...file, path: draft });
-    publish(draft);
+    writeDurableFile(file.path, file.content, { draft, mode: file.mode, move, syncFolder });
   } catch (error) {
     if (error instanceof Error) error.message = error.message.replace(draft, file.path);
     throw error;
-  } finally {
-    if (fs.existsSync(draft)) fs.rmSync(draft);
   }
-  syncFolder(folder);
 }
 
 /** Writes and syncs a file that nobody reads yet. Syncing its folder is left to the caller. */

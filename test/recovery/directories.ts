@@ -27,7 +27,7 @@ import {
   openDataDirectory,
 } from '../../src/storage/directory/data-directory.ts';
 import { genesisText, identityText } from '../../src/storage/directory/directory-files.ts';
-import { writeDurableFile } from '../../src/storage/directory/durable-file.ts';
+import { writeDurableFile } from '../../src/runtime/durable-file.ts';
 import { continueWith } from '../../src/storage/directory/new-state.ts';
 import { Engine } from '../../src/storage/engine/engine.ts';
 import { lineageAfter, type StoredLineage } from '../../src/storage/state/lineage.ts';

@@ -1,9 +1,10 @@
 /** Objects as files. Each is written in `.partial/`, fsynced, and then moved into place. */
 import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { link, mkdir, readdir, rename, rm, rmdir, stat, utimes, writeFile } from 'node:fs/promises';
+import { link, mkdir, readdir, rename, rm, rmdir, stat, utimes } from 'node:fs/promises';
 import path from 'node:path';
-import { makeDurableDirectory, syncDirectory } from '../../runtime/durable-directory.ts';
+import { makeDurableDirectory } from '../../runtime/durable-directory.ts';
+import { streamDurableFile } from '../../runtime/durable-file.ts';
 import type { ByteStream } from '../../storage/state/backup-streams.ts';
 import {
   type Content,
@@ -111,16 +112,12 @@ export class FolderStore implements ObjectStore {
     try {
       await this.#removeAbandoned();
       await mkdir(path.dirname(partial), { recursive: true, mode: 0o700 });
-      await writeFile(partial, content, { mode: 0o600, flush: true });
-      makeDurableDirectory(path.dirname(file));
-      await move(partial, file);
-      syncDirectory(path.dirname(file));
+      const beforeMove = (): void => makeDurableDirectory(path.dirname(file));
+      await streamDurableFile(file, content, { beforeMove, draft: partial, move });
     } catch (error) {
       throw this.#failure('write', name, error);
     } finally {
       clearInterval(touching);
-      // If the partial file cannot be deleted now, `#removeAbandoned` cleans it up later.
-      await rm(partial, { force: true }).catch(() => undefined);
     }
   }
 

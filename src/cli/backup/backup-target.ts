@@ -10,7 +10,6 @@ import {
   openSync,
   readlinkSync,
   realpathSync,
-  renameSync,
   rmSync,
   type Stats,
   statSync,
@@ -26,7 +25,8 @@ import { PARTIAL } from '../../backup/single-backups.ts';
 import { isInS3, openObject } from '../../backup/stores/locations.ts';
 import { needWholeOutput, writeProblem } from '../../process/lost-output.ts';
 import { NewerFormatError, StorageError } from '../../storage/database/storage-error.ts';
-import { syncDirectory } from '../../runtime/durable-directory.ts';
+import { assert } from '../../runtime/assert.ts';
+import { streamDurableFile } from '../../runtime/durable-file.ts';
 import { inputStream } from '../../storage/directory/input-stream.ts';
 import {
   type ByteStream,
@@ -95,11 +95,16 @@ export async function writeBackup(
     if (type === 'output') needWholeOutput(CUT);
     if (type !== 'file')
       return await storeIn(type === 'output' ? process.stdout : openStream(name));
-    return await writeFile(name, async (sink, partial) => {
-      if (encryption.recipients.length > 0) return storeIn(sink);
-      await pipeline(packed(download), sink);
-      return checkBackup(inputStream(partial));
-    });
+    const file = behindLinks(name);
+    const draft = file + PARTIAL;
+    removeOnSignal(draft);
+    if (encryption.recipients.length > 0)
+      return await storeBy((bytes) => streamDurableFile(file, bytes, { draft }));
+    let checked: CheckedBackup | undefined;
+    const beforeMove = async () => void (checked = await checkBackup(inputStream(draft)));
+    await streamDurableFile(file, packed(download), { beforeMove, draft });
+    assert(checked !== undefined, 'the draft was read back');
+    return checked;
   } catch (error) {
     if (error instanceof StorageError && !(error instanceof NewerFormatError)) {
       throw new CommandError(EXIT.notDone, `the downloaded backup is corrupt: ${error.message}`);
@@ -108,6 +113,8 @@ export async function writeBackup(
     const hint = type === 'file' ? 'no backup was taken, and no file was changed' : CUT;
     const message = `cannot write ${name}: ${writeProblem(error)}`;
     throw new CommandError(EXIT.failed, message, [hint], error);
+  } finally {
+    unfinished = undefined;
   }
 }
 
@@ -129,28 +136,6 @@ function removeOnSignal(partial: string): void {
   unfinished = partial;
   for (const signal of SIGNALS) {
     if (!process.listeners(signal).some((one) => one === stop)) process.once(signal, stop);
-  }
-}
-
-async function writeFile(
-  name: string,
-  fill: (sink: Writable, partial: string) => Promise<CheckedBackup>,
-): Promise<CheckedBackup> {
-  const file = behindLinks(name);
-  const partial = file + PARTIAL;
-  const remove = (): void => rmSync(partial, { force: true });
-  removeOnSignal(partial);
-  try {
-    // A partial file left by SIGKILL may have the wrong permissions, or be a link.
-    remove();
-    const sink = createWriteStream('', { fd: openSync(partial, 'wx', 0o600), flush: true });
-    const checked = await fill(sink, partial).finally(() => sink.destroy());
-    renameSync(partial, file);
-    syncDirectory(path.dirname(file));
-    return checked;
-  } finally {
-    unfinished = undefined;
-    remove();
   }
 }
 

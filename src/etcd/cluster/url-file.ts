@@ -3,7 +3,7 @@
  * it, and versions before 0.6.0 ignore it. Writes are asynchronous, because the disk may hang.
  */
 import { existsSync, readFileSync } from 'node:fs';
-import { rename, writeFile } from 'node:fs/promises';
+import { streamDurableFile } from '../../runtime/durable-file.ts';
 import { MEMBER_ETCD_URLS, type MemberEtcdUrl } from '../../transport/messages/probe-messages.ts';
 
 export class UrlFile {
@@ -41,10 +41,8 @@ export class UrlFile {
   }
 
   async #write(text: string): Promise<void> {
-    const temporary = `${this.#path}.tmp`;
     try {
-      await writeFile(temporary, text, { mode: 0o600, flush: true });
-      await rename(temporary, this.#path);
+      await streamDurableFile(this.#path, text);
       this.#text = text;
       this.#hasFailed = false;
       if (this.#wanted !== text) await this.#write(this.#wanted);

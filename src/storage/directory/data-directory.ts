@@ -49,7 +49,7 @@ import {
   suspicionText,
 } from './directory-files.ts';
 import { DivergedData } from './diverged-data.ts';
-import { writeDurableFile, writeWholeFile } from './durable-file.ts';
+import { writeDurableFile } from '../../runtime/durable-file.ts';
 import { makeDurableDirectory } from '../../runtime/durable-directory.ts';
 import { refuseDecommissioned } from './decommission.ts';
 import { freeSpaceOf } from './free-space.ts';
@@ -294,7 +294,7 @@ export class DataDirectory {
   noteMembership(membership: Membership): void {
     if (membership.epoch <= (this.latest?.epoch ?? 0)) return;
     this.noteLevel(levelOf(membership));
-    writeWholeFile(join(this.path, LATEST_FILE), genesisText(membership));
+    writeDurableFile(join(this.path, LATEST_FILE), genesisText(membership), { flush: false });
     this.#latest = membership;
   }
 

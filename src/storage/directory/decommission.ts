@@ -5,7 +5,8 @@
  */
 import { join } from 'node:path';
 import { type Decommission, decommissionText, parseDecommission } from './directory-files.ts';
-import { readFileIfThere, writeDurableFile } from './durable-file.ts';
+import { writeDurableFile } from '../../runtime/durable-file.ts';
+import { readFileIfThere } from './optional-file.ts';
 import { OtherFormatError, StorageError } from '../database/storage-error.ts';
 
 const FILE = 'fenced.json';

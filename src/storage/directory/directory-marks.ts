@@ -1,7 +1,7 @@
 /** Marker files that record the status of a data directory, readable before it is opened. */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeDurableFile } from './durable-file.ts';
+import { writeDurableFile } from '../../runtime/durable-file.ts';
 import { syncDirectory } from '../../runtime/durable-directory.ts';
 import { StorageError } from '../database/storage-error.ts';
 

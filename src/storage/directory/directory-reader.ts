@@ -13,7 +13,7 @@ import {
   parseNextIncarnation,
   parseSuspicion,
 } from './directory-files.ts';
-import { readFileIfThere } from './durable-file.ts';
+import { readFileIfThere } from './optional-file.ts';
 import { makeDurableDirectory } from '../../runtime/durable-directory.ts';
 import { genesisProblem } from './genesis-choice.ts';
 import { NEXT_INCARNATION_FILE } from './incarnation.ts';

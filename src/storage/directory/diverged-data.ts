@@ -13,7 +13,8 @@ import { bytesAfter } from '../database/scans.ts';
 import { isDiskFullError, isLogDamage } from '../database/storage-error.ts';
 import type { StateDirectories } from '../state/state-directories.ts';
 import { type DivergenceMark, divergenceText, parseDivergence } from './directory-files.ts';
-import { readFileIfThere, writeDurableFile } from './durable-file.ts';
+import { writeDurableFile } from '../../runtime/durable-file.ts';
+import { readFileIfThere } from './optional-file.ts';
 import { makeDurableDirectory, syncDirectory } from '../../runtime/durable-directory.ts';
 import { copyIdentity } from './incarnation.ts';
 

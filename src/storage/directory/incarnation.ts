@@ -11,7 +11,8 @@ import {
   identityText,
   nextIncarnationText,
 } from './directory-files.ts';
-import { readFileIfThere, writeDurableFile } from './durable-file.ts';
+import { writeDurableFile } from '../../runtime/durable-file.ts';
+import { readFileIfThere } from './optional-file.ts';
 import { makeDurableDirectory, syncDirectory } from '../../runtime/durable-directory.ts';
 import { StorageError } from '../database/storage-error.ts';
 import { levelOf } from '../../paxos/cluster-level.ts';

@@ -18,7 +18,8 @@ import {
   setStateAside,
 } from './damaged-state.ts';
 import { parseStateNumber, stateNumberText } from '../directory/directory-files.ts';
-import { readFileIfThere, writeDurableFile } from '../directory/durable-file.ts';
+import { writeDurableFile } from '../../runtime/durable-file.ts';
+import { readFileIfThere } from '../directory/optional-file.ts';
 import { syncDirectory } from '../../runtime/durable-directory.ts';
 import {
   type LevelDatabase,

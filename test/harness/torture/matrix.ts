@@ -3,9 +3,10 @@
  * results are stored in `runs/matrix.json`, with their commits, so that an interrupted matrix can
  * continue.
  */
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { writeDurableFile } from '../../../src/runtime/durable-file.ts';
 import { findFault } from './faults/catalogue.ts';
 import { findWorkload } from './workloads/catalogue.ts';
 import { RUNS } from './run-folder.ts';
@@ -130,8 +131,9 @@ export function noteInMatrix(key: string, verdict: NotedVerdict): void {
   const all = new Map(readMatrix()).set(key, entryOf(verdict));
   const sorted = [...all].toSorted(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }));
   mkdirSync(RUNS, { recursive: true });
-  writeFileSync(`${FILE}.tmp`, `${JSON.stringify(Object.fromEntries(sorted), null, 1)}\n`);
-  renameSync(`${FILE}.tmp`, FILE);
+  writeDurableFile(FILE, `${JSON.stringify(Object.fromEntries(sorted), null, 1)}\n`, {
+    mode: 0o644,
+  });
 }
 
 function entryOf(verdict: NotedVerdict): MatrixEntry {
