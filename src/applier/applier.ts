@@ -18,7 +18,6 @@ import { type CommandLimits, commandSteps, plainOperation } from '../kv/apply-co
 import { applyToKey } from '../kv/apply.ts';
 import {
   type Applying,
-  DELETED_PER_CHANGED,
   type RangeRead,
   type ValueRead,
   type View,
@@ -40,16 +39,7 @@ import { areInMemory, usedByAction } from '../kv/used-values.ts';
 import { assert } from '../runtime/assert.ts';
 import { type Ballot, isHigher } from '../paxos/ballot.ts';
 import type { Command, Slot } from '../paxos/command.ts';
-import {
-  AUTHORS,
-  BULK_DELETES,
-  LAZY_QUEUES,
-  LEASE_TIMERS,
-  PAGED_LISTS,
-  RESPONSE_GENERATIONS,
-  TEAM_ISOLATION,
-  WAITING_ANSWERS,
-} from '../levels/gates.ts';
+import { rulesAt, type SlotRules } from '../levels/applying-table.ts';
 import { type Level, levelOf } from '../paxos/cluster-level.ts';
 import type { Membership } from '../paxos/membership.ts';
 import { SlotWork, type StoreBeforeSlot } from './slot-work.ts';
@@ -121,7 +111,6 @@ const LOAD_BYTES = 1024 * 1024;
 
 export class Applier {
   readonly #options: ApplierOptions;
-  readonly #bulkLimits: CommandLimits;
   #chosen: Chosen[] = [];
   /** The remaining steps of the slot that is being applied. */
   #steps: Generator<Pause, void, void> | undefined;
@@ -140,8 +129,6 @@ export class Applier {
     this.#options = options;
     this.#access = options.access;
     this.#quotas = new QuotaTable(options.quotas);
-    const deletedKeys = DELETED_PER_CHANGED * options.limits.changedKeys;
-    this.#bulkLimits = { ...options.limits, deletedKeys };
   }
 
   /** Access control state after the last applied slot. Each change creates a new object. */
@@ -270,14 +257,9 @@ export class Applier {
   *#apply(chosen: Chosen): Generator<Pause, void, void> {
     const { store, onAnswer, onApplied } = this.#options;
     const { slot, command, lineage } = chosen;
-    const work = new SlotWork(
-      timeAfter(store, command, this.#level),
-      store,
-      this.#access,
-      this.#quotas,
-    );
+    const rules = this.#rules;
+    const work = new SlotWork(timeAfter(store, command, rules), store, this.#access, this.#quotas);
     const commands = commandsToApply(command, store.ballot);
-    const hasAuthors = this.#level >= AUTHORS;
     for (const bytes of commands) {
       if (work.revision === this.#options.lastRevision) break;
       yield 'command';
@@ -295,13 +277,13 @@ export class Applier {
         continue;
       }
       if (isLong && decoded.by !== undefined) yield Infinity;
-      if (hasAuthors) work.authorship = authorshipOf(decoded);
+      if (rules.authors) work.authorship = authorshipOf(decoded);
       const readBytes = applyPlain(work, decoded);
-      if (readBytes === undefined) yield* this.#applyCommand(work, decoded);
+      if (readBytes === undefined) yield* this.#applyCommand(work, decoded, rules);
       yield readBytes ?? COMMAND_BYTES;
     }
     const { isCompaction, noted, revisions, timeMs, timers } = work;
-    const ballot = ballotAfter(store.ballot, command, this.#level);
+    const ballot = ballotAfter(store.ballot, command, rules);
     const next = command.type === 'stop' ? { membership: command.membership } : {};
     const wallMs = wallMsOf(command);
     const change = {
@@ -329,11 +311,11 @@ export class Applier {
     onApplied(slot, work.system);
   }
 
-  /** The cluster level at which the next slot is applied. */
-  get #level(): Level {
+  /** The rules by which the next slot is applied. */
+  get #rules(): SlotRules {
     const { firstLevel, store } = this.#options;
     const { membership } = store.epoch;
-    return membership === undefined ? firstLevel : levelOf(membership);
+    return rulesAt(membership === undefined ? firstLevel : levelOf(membership));
   }
 
   #usesForeignLease(
@@ -348,30 +330,26 @@ export class Applier {
     );
   }
 
-  *#applyCommand(work: SlotWork, command: ClientCommand): Generator<Pause, void, void> {
-    const { store } = this.#options;
-    const limits = this.#level >= BULK_DELETES ? this.#bulkLimits : this.#options.limits;
+  *#applyCommand(
+    work: SlotWork,
+    command: ClientCommand,
+    rules: SlotRules,
+  ): Generator<Pause, void, void> {
+    const { limits, store } = this.#options;
     const { quotas, revision, timeMs } = work;
-    const waits = this.#level >= WAITING_ANSWERS ? { deferredAnswers: work.waiting.answers } : {};
-    const hasGenerations = this.#level >= RESPONSE_GENERATIONS;
-    const hasPages = this.#level >= PAGED_LISTS;
-    const { ballot } = store;
-    const tokens = this.#level >= TEAM_ISOLATION ? work.access.tokens : undefined;
-    const createdBy = command.by && tokens?.get(command.by.name)?.createdRevision;
+    const { tokens, users } = work.access;
+    const owner = rules.leaseOwners ? command.by : undefined;
     const moment = {
+      rules,
       id: command.id,
       revision,
       timeMs,
-      ballot,
-      hasGenerations,
-      hasPages,
-      hasTimers: this.#level >= LEASE_TIMERS,
-      weedsFullQueues: this.#level >= LAZY_QUEUES,
+      ballot: store.ballot,
+      deferredAnswers: work.waiting.answers,
       quotas,
       tokens,
-      users: hasPages ? work.access.users : undefined,
-      createdBy,
-      ...waits,
+      users,
+      createdBy: owner && tokens.get(owner.name)?.createdRevision,
     };
     const goesOn = (bytes: number): boolean => this.#goesOn(bytes);
     const { answer, deferred, timers, writes } = yield* withScans(work, goesOn, (view) => {
@@ -384,7 +362,7 @@ export class Applier {
       work.jumpTo(Math.min(answer.revision, lastRevision), writes);
     } else if (deferred === undefined) yield* work.addSteps(writes);
     else work.note(deferred);
-    if (isAccessOperation(command.operation)) yield* changeAccess(work, writes, hasPages);
+    if (isAccessOperation(command.operation)) yield* changeAccess(work, writes, rules.pagedLists);
     if (answer.type === 'compacted') work.isCompaction = true;
     work.answers.push({ id: command.id, answer });
   }

@@ -13,7 +13,8 @@
 import { ballotOfBatch } from '../kv/batch-codec.ts';
 import { type Ballot, isHigher, isSame, ZERO_BALLOT } from '../paxos/ballot.ts';
 import { WRITE_RESUBMISSION } from '../levels/gates.ts';
-import { type Level, levelOf } from '../paxos/cluster-level.ts';
+import { rulesAt, type SlotRules } from '../levels/applying-table.ts';
+import { levelOf } from '../paxos/cluster-level.ts';
 import type { Command } from '../paxos/command.ts';
 import { type Epoch, FIRST_EPOCH, type Membership } from '../paxos/membership.ts';
 import { unreachable } from '../runtime/assert.ts';
@@ -56,18 +57,16 @@ export function isSameStamp(a: Stamp | undefined, b: Stamp | undefined): boolean
 }
 
 /**
- * The leader ballot to store after applying a slot: the highest ballot of any applied no-op. Below
- * cluster level 4 it is the last no-op's ballot. That may be lower, because an old leader's no-op
- * can be in a later slot than one with which a new leader filled a gap.
+ * The leader ballot to store after applying a slot: the highest ballot of any applied no-op. The
+ * last one's may be lower, because an old leader's no-op can be in a later slot than one with which
+ * a new leader filled a gap.
  */
-export function ballotAfter(before: Ballot, command: Command, level: Level): Ballot {
+export function ballotAfter(before: Ballot, command: Command, rules: SlotRules): Ballot {
   switch (command.type) {
     case 'noop':
-      return level >= WRITE_RESUBMISSION && isHigher(before, command.ballot)
-        ? before
-        : command.ballot;
+      return rules.highestBallot && isHigher(before, command.ballot) ? before : command.ballot;
     case 'stop':
-      return levelOf(command.membership) >= WRITE_RESUBMISSION ? ZERO_BALLOT : before;
+      return rulesAt(levelOf(command.membership)).ballotsPerEpoch ? ZERO_BALLOT : before;
     case 'batch':
       return before;
     default:
@@ -76,17 +75,17 @@ export function ballotAfter(before: Ballot, command: Command, level: Level): Bal
 }
 
 /**
- * The store's cluster time after applying a slot. From cluster level 4, a deposed leader's commands
- * do not advance it, as their timestamps run ahead (paxos/leadership/cluster-time.ts). Nor does a
- * stop (reconfiguration) command, which has no ballot to identify its leader.
+ * The store's cluster time after applying a slot. A deposed leader's commands do not advance it, as
+ * their timestamps run ahead (paxos/leadership/cluster-time.ts). Nor does a stop (reconfiguration)
+ * command, which has no ballot to identify its leader.
  */
 export function timeAfter(
   before: { readonly ballot: Ballot; readonly timeMs: number },
   command: Command,
-  level: Level,
+  rules: SlotRules,
 ): number {
   const timeMs = Math.max(before.timeMs, command.timeMs);
-  if (level < WRITE_RESUBMISSION) return timeMs;
+  if (!rules.leadersTime) return timeMs;
   if (command.type === 'stop') return before.timeMs;
   const ballot = command.type === 'noop' ? command.ballot : ballotOfBatch(command.bytes);
   return ballot !== undefined && isHigher(before.ballot, ballot) ? before.timeMs : timeMs;

@@ -21,35 +21,33 @@ export interface Moment {
   readonly timeMs: number;
 }
 
+/** The rules that differ between the epochs of a log. levels/applying-table.ts describes them. */
+export interface ApplyRules {
+  readonly deferredResponses: boolean;
+  readonly bulkDeletes: boolean;
+  readonly responseGenerations: boolean;
+  readonly tokenEviction: boolean;
+  readonly leaseTimers: boolean;
+  readonly lazyQueues: boolean;
+  readonly pagedLists: boolean;
+}
+
 export interface ApplyContext extends Moment {
+  readonly rules: ApplyRules;
   /** The id of the command. */
   readonly id: CommandId;
   /** The ballot of the current leader, known from the last `NOOP` in the log. */
   readonly ballot: LeadersBallot;
-  /**
-   * Number of idempotent responses waiting to be stored with the next revision
-   * (deferred-writes.ts). Absent at cluster level 1, where each one creates its own revision.
-   */
-  readonly deferredAnswers?: number;
-  /**
-   * Whether idempotent responses are stored grouped by expiry time, as they are from cluster level
-   * 5 (responses/generations.ts).
-   */
-  readonly hasGenerations?: boolean;
-  /** Whether leases get timers (leases/lease-timers.ts), as they do from cluster level 8. */
-  readonly hasTimers?: boolean;
-  /** From level 8, a new waiter removes those that have timed out only if the queue is full. */
-  readonly weedsFullQueues?: boolean;
-  /** Whether lists of names are kept in pages (name-lists.ts), as they are from cluster level 8. */
-  readonly hasPages?: boolean;
-  /** All users, which spares reading them. Absent below level 8, whose writes follow their list. */
-  readonly users?: Users['users'] | undefined;
+  /** Number of responses that wait to be stored with the next revision (deferred-writes.ts). */
+  readonly deferredAnswers: number;
+  /** All users, which spares reading them. */
+  readonly users: Users['users'];
   /** May be absent if the store has no quotas. */
   readonly quotas?: QuotaLookup;
   /** The owner of the leases that the command creates (`Lease.createdBy`). */
   readonly createdBy?: number | undefined;
-  /** All tokens, of which an expired one can make room for a new one. Absent below cluster level 7. */
-  readonly tokens?: SharedMap<Secrets> | undefined;
+  /** All tokens, of which an expired one can make room for a new one. */
+  readonly tokens: SharedMap<Secrets>;
 }
 
 /** A read-only view of the store, including the effects of all earlier operations. */
@@ -123,12 +121,6 @@ export interface Applied {
 export interface ApplyLimits {
   /** Maximum number of keys that one operation may change. */
   readonly changedKeys: number;
-  /**
-   * Maximum keys that an operation may range-delete without returning them, on top of
-   * `changedKeys`. Absent below cluster level 5, where every delete counts toward `changedKeys` and
-   * `MAX_SUPERSEDED_BYTES`.
-   */
-  readonly deletedKeys?: number;
 }
 
 /** Describes an exceeded key limit: the maximum allowed and the actual count. */
@@ -163,7 +155,7 @@ export function* scanned(view: View, range: KeyRange, limit: number): Applying<r
 
 /** The key limit is not configurable: replicas with different limits would diverge. */
 export const MAX_CHANGED_KEYS = 100_000;
-/** The ratio of the range-delete limit (`deletedKeys`) to the write limit (`changedKeys`). */
+/** An operation may range-delete this many times `changedKeys`, if it does not return the keys. */
 export const DELETED_PER_CHANGED = 10;
 export const MAX_DELETED_KEYS = DELETED_PER_CHANGED * MAX_CHANGED_KEYS;
 

@@ -73,7 +73,7 @@ export function* applySteps(
   if (operation.type === 'firstRevision') return applyFirstRevision(context);
   if (operation.type === 'recordBackup') return applyRecordBackup(view, operation, context);
   if (operation.type === 'deleteRange') {
-    const steps = limits.deletedKeys === undefined ? deleteRangeSteps : bulkDeleteSteps;
+    const steps = context.rules.bulkDeletes ? bulkDeleteSteps : deleteRangeSteps;
     return yield* steps(view, operation.prefix, context.revision, limits);
   }
   return yield* transactionSteps(view, operation, context, limits);
@@ -163,7 +163,7 @@ function* bulkDeleteSteps(
   return { writes, answer, released: deletes.released };
 }
 
-/** Deletes a prefix before cluster level 5. Scans one extra key to see if there are too many. */
+/** Deletes a prefix without `bulkDeletes`. Scans one extra key to see if there are too many. */
 function* deleteRangeSteps(
   view: View,
   prefix: Key,

@@ -4,7 +4,7 @@
  * is refused. The check uses the replicated state when the command is applied, so a retry may go to
  * any replica, even after a leader change.
  *
- * Storing a response creates no revision if the request changed nothing, except at cluster level 1.
+ * Storing a response creates no revision if the request changed nothing (`deferredResponses`).
  *
  * A response is kept for at least `keepMs` of cluster time, and is never evicted early. If the
  * storage for responses is full, new requests are refused without being applied.
@@ -88,9 +88,10 @@ export function* keepAnswer(
   context: ApplyContext,
   limits: IdempotencyLimits,
 ): Applying<IdempotentlyApplied> {
-  const { hasGenerations = false, revision, timeMs } = context;
+  const { revision, rules, timeMs } = context;
+  const hasGenerations = rules.responseGenerations;
   const untilMs = Math.ceil(timeMs + limits.keepMs);
-  const waits = canDefer(applied, context.deferredAnswers);
+  const waits = rules.deferredResponses && canDefer(applied, context.deferredAnswers);
   const next = Math.max(revision + 1, applied.answer.revision);
   const answer = waits ? applied.answer : { ...applied.answer, revision: next };
   const { hash, key } = idempotency;
@@ -133,9 +134,8 @@ function writesOf(view: View, changes: readonly RecordChange[], revision: number
 }
 
 /** Whether storing the response can be deferred, so that it creates no revision of its own. */
-function canDefer({ answer, writes }: Applied, deferredAnswers: number | undefined): boolean {
-  if (writes.length > 0 || deferredAnswers === undefined) return false;
-  if (deferredAnswers >= MAX_DEFERRED_ANSWERS) return false;
+function canDefer({ answer, writes }: Applied, deferredAnswers: number): boolean {
+  if (writes.length > 0 || deferredAnswers >= MAX_DEFERRED_ANSWERS) return false;
   return encodeAnswer(answer).length <= MAX_DEFERRED_ANSWER_BYTES;
 }
 

@@ -6,9 +6,9 @@
  *   tag, number    a page: the names that hash to its number, sorted. An emptied page stays,
  *                  because its revision shows that a name was removed (soundness/list-check.ts)
  *
- * Below cluster level 8 the names are in the head, so each change leaves all of them in the
- * history. From that level, the first change moves them to pages, and each later one rewrites the
- * head and one page.
+ * Without the rule `pagedLists` the names are in the head, so each change leaves all of them in the
+ * history. With it, the first change moves them to pages, and each later one rewrites the head and
+ * one page.
  */
 import type { Applying, View } from './apply-context.ts';
 import { ByteReader, type ByteSink, compareBytes, written } from './bytes.ts';
@@ -52,8 +52,8 @@ export interface Head {
 export interface ListChange {
   readonly added?: string | undefined;
   readonly removed?: string | undefined;
-  /** Whether the cluster level has pages. */
-  readonly hasPages: boolean | undefined;
+  /** The rule `pagedLists`. */
+  readonly hasPages: boolean;
 }
 
 /** Part of the data format. A full list has four names on a page. */
@@ -119,7 +119,7 @@ export function* encodedNames(view: Items, list: NameList): Applying<readonly En
 export function* changeList(view: Items, list: NameList, change: ListChange): Applying<Values> {
   const { at, kind } = list;
   const head = headIn(view, kind);
-  if (head.counts === undefined && change.hasPages !== true) {
+  if (head.counts === undefined && !change.hasPages) {
     const names = head.names.with(at, changedInHead(list, head.names[at] ?? [], change));
     return [[kind.key, encodeHead(kind, { byte: head.byte, names })]];
   }
@@ -141,7 +141,7 @@ export function* changeList(view: Items, list: NameList, change: ListChange): Ap
   ];
 }
 
-/** The three heads differ in details, which the logs of older levels depend on. */
+/** The three heads differ in details, which stored logs depend on. */
 function changedInHead(
   { kind }: NameList,
   before: readonly EncodedName[],

@@ -4,7 +4,13 @@
  * can tell. Where it does not reach back to the damage, every earlier right is in doubt.
  */
 import { isAccessOperation } from '../kv/access/access-codec.ts';
-import { ACCESS_KEY, decodeToken, switchIn, tokenKey } from '../kv/access/access-records.ts';
+import {
+  ACCESS_KEY,
+  decodeToken,
+  NO_ACCESS_CONTROL,
+  switchIn,
+  tokenKey,
+} from '../kv/access/access-records.ts';
 import { accessSteps } from '../kv/access/apply-access.ts';
 import { ratesOf } from '../kv/access/rates.ts';
 import { decodeRole, decodeUser, roleKey, userKey } from '../kv/access/user-records.ts';
@@ -15,6 +21,8 @@ import type { Key } from '../kv/key.ts';
 import { runToEnd } from '../kv/pausable.ts';
 import { isSwitchLost, turnAccessOn } from '../kv/soundness/access-check.ts';
 import { type Flaw, quoted, type Records, RepairDraft } from '../kv/soundness/repair-draft.ts';
+import { rulesAt } from '../levels/applying-table.ts';
+import { NEWEST_LEVEL } from '../paxos/cluster-level.ts';
 import type { Command, Slot } from '../paxos/command.ts';
 import { isMarkedGuarded } from '../storage/directory/directory-marks.ts';
 import { replaceItems } from '../storage/directory/new-state.ts';
@@ -86,11 +94,15 @@ export function withdrawRights(
 function afterAccessChanges(records: Records, commands: Iterable<Command>): RepairDraft {
   const draft = new RepairDraft(records);
   const view = { item: (key: Key) => draft.item(key), scan: () => [] };
+  // These two rules need the tokens and users in memory, and here there are only records.
+  const rules = { ...rulesAt(NEWEST_LEVEL), pagedLists: false, tokenEviction: false };
+  const { tokens, users } = NO_ACCESS_CONTROL;
+  const context = { rules, tokens, users, revision: records.revision, timeMs: records.timeMs };
   for (const command of commands) {
     for (const bytes of command.type === 'batch' ? decodeBatch(command.bytes) : []) {
       const { operation } = decodeCommand(bytes);
       if (!isAccessOperation(operation)) continue;
-      const { writes } = runToEnd(accessSteps(view, operation, records));
+      const { writes } = runToEnd(accessSteps(view, operation, context));
       for (const { item, key } of writes) draft.changes.set(key, item);
     }
   }

@@ -5,7 +5,7 @@
  */
 import { because, type Notice, notice } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
-import { HISTORY_HASHES } from '../levels/gates.ts';
+import { rulesAt } from '../levels/applying-table.ts';
 import { type Level, levelOf } from '../paxos/cluster-level.ts';
 import type { Command, EpochProposal, Slot } from '../paxos/command.ts';
 import type { CoreState } from '../paxos/core-state.ts';
@@ -83,7 +83,7 @@ export class Forks {
     this.#level = options.start.level;
   }
 
-  /** The lineage of all chosen slots; `undefined` before the first one of cluster level 6. */
+  /** The lineage of all chosen slots; `undefined` until an epoch has the rule `lineage`. */
   get lineage(): StoredLineage | undefined {
     return this.#lineage;
   }
@@ -91,7 +91,7 @@ export class Forks {
   /** Call it for each chosen slot, in order. */
   chosen(slot: Slot, command: Command): void {
     if (command.type === 'stop') this.#level = levelOf(command.membership);
-    if (this.#level >= HISTORY_HASHES) this.#lineage = lineageAfter(this.#lineage, slot, command);
+    if (rulesAt(this.#level).lineage) this.#lineage = lineageAfter(this.#lineage, slot, command);
     this.#compared = this.#lineage;
   }
 

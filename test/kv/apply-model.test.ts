@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Condition, Delete, DeleteRange, Put } from '../../src/kv/operation.ts';
-import { limits, Store } from './store.ts';
+import { limits, Store, WITHOUT_BULK_DELETES } from './store.ts';
 
 interface Change {
   readonly revision: number;
@@ -122,7 +122,7 @@ describe('any sequence of operations', () => {
     const seen = new Set<string>();
     fc.assert(
       fc.property(anySteps, (steps) => {
-        const [store, model] = [new Store(), new Model()];
+        const [store, model] = [new Store(limits.changedKeys, WITHOUT_BULK_DELETES), new Model()];
         for (const step of steps) {
           const before = 'key' in step ? store.item(step.key) : undefined;
           const answer = store.do(step);

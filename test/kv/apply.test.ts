@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { View } from '../../src/kv/apply-context.ts';
 import { apply } from '../../src/kv/apply.ts';
 import type { Condition } from '../../src/kv/operation.ts';
-import { limits, contextAt, Store } from './store.ts';
+import { limits, contextAt, Store, WITHOUT_BULK_DELETES } from './store.ts';
 
 describe('a put', () => {
   it('creates a key, then replaces its item and increases revision and version', () => {
@@ -146,7 +146,12 @@ describe('a deletion', () => {
         return store.scan(range, limit);
       },
     };
-    const applied = apply(view, { type: 'deleteRange', prefix: '' }, contextAt(9), limits);
+    const applied = apply(
+      view,
+      { type: 'deleteRange', prefix: '' },
+      contextAt(9, { rules: WITHOUT_BULK_DELETES }),
+      limits,
+    );
     expect(applied).toEqual({
       writes: [],
       answer: { type: 'tooManyKeys', revision: 9, max: 3, actual: 4 },

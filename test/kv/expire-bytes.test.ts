@@ -11,6 +11,7 @@ import { isInRange } from '../../src/kv/key-range.ts';
 import { DEFAULT_LEASE_LIMITS } from '../../src/kv/leases/lease-operations.ts';
 import type { RequestedLifetime } from '../../src/kv/lifetime.ts';
 import type { Operation } from '../../src/kv/operation.ts';
+import { contextAt } from './store.ts';
 
 const MIB = 1024 * 1024;
 const VALUE = new Uint8Array(MIB);
@@ -35,7 +36,7 @@ class Items {
 
   /** Returns the size of the deleted values. */
   run(operation: Operation, timeMs = 0): number {
-    const context = { id: '0'.repeat(32), revision: this.revision, timeMs, ballot: BALLOT };
+    const context = contextAt(this.revision, { timeMs, ballot: BALLOT });
     const { writes } = applyCommand(this.#view, { operation }, context, LIMITS);
     let bytes = 0;
     for (const { key, item } of writes) {

@@ -15,6 +15,8 @@ import { queueDueMs } from '../../src/kv/responses/expiry-queue.ts';
 import { generationDueMs } from '../../src/kv/responses/generations.ts';
 import { isSystemKey, systemKey } from '../../src/kv/system-records.ts';
 import { applyAnnouncing } from './announced-reads.ts';
+import { rulesAt } from '../../src/levels/applying-table.ts';
+import { contextAt } from './store.ts';
 
 const LIMITS: IdempotencyLimits = { keepMs: 100, entries: 1000, bytes: 1_000_000 };
 
@@ -42,16 +44,11 @@ class Store {
   do(operation: Operation, key?: string, request = 'a'): CommandAnswer {
     const idempotency = key === undefined ? {} : { idempotency: { key, hash: hashOf(request) } };
     const command = { operation, ...idempotency };
-    const ballot = { round: 1, leader: 1 };
     this.#commands += 1;
     const id = `${this.#commands}`.padStart(32, '0');
-    const context = {
-      id,
-      revision: this.revision,
-      timeMs: this.timeMs,
-      ballot,
-      hasGenerations: this.level >= 5,
-    };
+    // This store has no place for responses that wait for the next revision.
+    const rules = { ...rulesAt(this.level), deferredResponses: false };
+    const context = contextAt(this.revision, { id, timeMs: this.timeMs, rules });
     const limits = { changedKeys: 100, idempotency: this.limits, leases: DEFAULT_LEASE_LIMITS };
     const item = (one: string): Item | undefined => this.items.get(one);
     const scan = ({ end, start }: KeyRange, limit: number): readonly string[] => {

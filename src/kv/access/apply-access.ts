@@ -20,7 +20,7 @@ import { ratesOf } from './rates.ts';
 import { expiryAfter, longestExpired, renewedSecrets } from './token-secrets.ts';
 
 type Items = Pick<View, 'item'>;
-type Context = Pick<ApplyContext, 'revision' | 'timeMs' | 'tokens' | 'users' | 'hasPages'>;
+type Context = Pick<ApplyContext, 'revision' | 'timeMs' | 'tokens' | 'users' | 'rules'>;
 
 const NOTHING: Values = [];
 
@@ -60,8 +60,9 @@ function* change(
   view: Items,
   operation: Exclude<AccessOperation, { readonly type: 'usersChange' }>,
   next: number,
-  { hasPages, timeMs, tokens }: Context,
+  { rules, timeMs, tokens }: Context,
 ): Applying<Values | AccessAnswer['type']> {
+  const hasPages = rules.pagedLists;
   if (operation.type === 'accessBegin')
     return switchIn(view) === undefined ? [[ACCESS_KEY, switched(view, true)]] : NOTHING;
   if (operation.type === 'accessSwitch') {
@@ -75,7 +76,7 @@ function* change(
   if (operation.type === 'tokenCreate') {
     if (item !== undefined) return declareAgain(item.value, operation, next, timeMs);
     const isFull = countIn(view, TOKEN_LIST) >= MAX_TOKENS;
-    const evicted = isFull && tokens !== undefined ? longestExpired(tokens, timeMs) : undefined;
+    const evicted = isFull && rules.tokenEviction ? longestExpired(tokens, timeMs) : undefined;
     if (isFull && evicted === undefined) return 'tooManyTokens';
     return [
       ...(yield* changeList(view, TOKEN_LIST, {

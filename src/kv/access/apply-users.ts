@@ -37,7 +37,7 @@ import {
 } from './users.ts';
 
 type Outcome = Values | UsersRefusal;
-type Context = Pick<ApplyContext, 'hasPages' | 'users'>;
+type Context = Pick<ApplyContext, 'rules' | 'users'>;
 type OfUser = Extract<UsersChange, { readonly user: string }>;
 
 /** Computes the record updates for a user or role change. `next` is the new revision. */
@@ -47,7 +47,7 @@ export function* changeUsers(
   next: number,
   context: Context,
 ): Applying<Outcome> {
-  const { hasPages = false } = context;
+  const hasPages = context.rules.pagedLists;
   const user = userKey('user' in change ? change.user : ROOT);
   yield* loaded(view, [
     ACCESS_KEY,
@@ -131,12 +131,14 @@ function* addRole(view: View, name: string, hasPages: boolean): Applying<Outcome
 }
 
 /** Deletes a role and revokes it from its users, so that reusing the name grants them nothing. */
-function* deleteRole(view: View, role: string, { hasPages, users }: Context): Applying<Outcome> {
+function* deleteRole(view: View, role: string, { rules, users }: Context): Applying<Outcome> {
+  const hasPages = rules.pagedLists;
   const values: Values[number][] = [
     ...(yield* changeList(view, ROLE_LIST, { removed: role, hasPages })),
     [roleKey(role), undefined],
   ];
-  for (const name of yield* users === undefined ? allUsers(view) : holdersOf(role, users)) {
+  // Without pages, the writes are in the order of the list.
+  for (const name of yield* hasPages ? holdersOf(role, users) : allUsers(view)) {
     yield* loaded(view, [userKey(name)]);
     const user = userIn(view, name);
     if (user?.roles.includes(role) === true) {

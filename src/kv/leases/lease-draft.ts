@@ -128,7 +128,8 @@ export class LeaseDraft {
     const counters = { leases: leases + 1, last: requestedId === undefined ? id : last };
     this.set(LEASE_COUNTERS, encodeLeaseCounters(counters));
     this.setLease(id, { ttlMs, untilMs, renewals: 0, keys: 0, lock, ending: undefined, createdBy });
-    if (this.context.hasTimers) this.timers = this.timers.with({ lease: id, untilMs, renewals: 0 });
+    if (this.context.rules.leaseTimers)
+      this.timers = this.timers.with({ lease: id, untilMs, renewals: 0 });
     else this.set(leaseDueKey(untilMs, id), NOTHING);
     return id;
   }
@@ -136,7 +137,7 @@ export class LeaseDraft {
   /** Starts the lease's TTL again. One from below level 8 trades its index entry for a timer. */
   renew(id: LeaseId, lease: Lease): void {
     const [untilMs, renewals] = [this.after(lease.ttlMs), lease.renewals + 1];
-    if (this.context.hasTimers) {
+    if (this.context.rules.leaseTimers) {
       if (this.timers.get(id) === undefined) this.delete(leaseDueKey(lease.untilMs, id));
       this.timers = this.timers.with({ lease: id, untilMs, renewals });
     } else {

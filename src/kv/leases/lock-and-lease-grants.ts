@@ -43,7 +43,7 @@ export function* leaseSteps(
   return {
     writes,
     answer: { revision, ...answer },
-    timers: context.hasTimers ? draft.timers : undefined,
+    timers: context.rules.leaseTimers ? draft.timers : undefined,
   };
 }
 
@@ -196,11 +196,11 @@ function* ticketsToWeed(
   own: Key,
   limits: LeaseLimits,
 ): Applying<readonly Key[]> {
-  const { weedsFullQueues = false } = context;
+  const { lazyQueues } = context.rules;
   const mostWaiters = view.maxKeysIn?.(waitersRange(name)) ?? Infinity;
-  if (weedsFullQueues && mostWaiters < limits.waiters) return [];
+  if (lazyQueues && mostWaiters < limits.waiters) return [];
   const others = (yield* ticketsOf(view, name, limits)).filter((key) => key !== own);
-  return weedsFullQueues && others.length < limits.waiters ? [] : others;
+  return lazyQueues && others.length < limits.waiters ? [] : others;
 }
 
 function* leave(draft: LeaseDraft, operation: LockLeave, limits: EndLimits): Applying<Unrevised> {

@@ -36,8 +36,9 @@ const PAGE_KEYS = 4096;
 export function* quotaSteps(
   view: View,
   operation: QuotaOperation,
-  { hasPages, quotas, revision }: ApplyContext,
+  { quotas, revision, rules }: ApplyContext,
 ): Applying<Applied> {
+  const hasPages = rules.pagedLists;
   const { prefix } = operation;
   const all = quotas?.current ?? NO_QUOTAS;
   const before = all.get(prefix);
@@ -61,7 +62,7 @@ export function* quotaSteps(
 function* listWrites(view: View, change: ListChange, revision: number): Applying<readonly Write[]> {
   yield* loaded(view, [QUOTAS_HEAD.key]);
   // Without pages the list can be long, so it is encoded in a turn of its own.
-  if (change.hasPages !== true) yield Infinity;
+  if (!change.hasPages) yield Infinity;
   const values = yield* changeList(view, QUOTA_LIST, change);
   return values.map(([key, value]) => ({
     key,

@@ -5,6 +5,7 @@
 import {
   type Applying,
   type ApplyLimits,
+  DELETED_PER_CHANGED,
   type Excess,
   scanned,
   type View,
@@ -33,9 +34,9 @@ export class BulkDeletes {
   readonly #maxLeases: number;
   #keys = 0;
 
-  constructor(view: View, { changedKeys, deletedKeys = changedKeys }: ApplyLimits) {
+  constructor(view: View, { changedKeys }: ApplyLimits) {
     this.#view = view;
-    this.#maxKeys = deletedKeys;
+    this.#maxKeys = DELETED_PER_CHANGED * changedKeys;
     this.#maxLeases = changedKeys;
   }
 

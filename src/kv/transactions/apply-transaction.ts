@@ -10,6 +10,7 @@ import {
   type ApplyLimits,
   MAX_SUPERSEDED_BYTES,
   type View,
+  DELETED_PER_CHANGED,
 } from '../apply-context.ts';
 import { incremented, itemAfter, lifetimeOf } from '../item-changes.ts';
 import { type Item, readItem, valueLength, withoutValue } from '../item.ts';
@@ -38,11 +39,10 @@ export function* transactionSteps(
   context: ApplyContext,
   limits: ApplyLimits,
 ): Applying<Applied> {
-  const { revision } = context;
-  // From cluster level 5, a transaction's guards may scan as many keys as a range delete, and its
-  // lists have a separate scan budget.
-  const budget = new ScanBudget(limits, limits.deletedKeys);
-  const ofLists = limits.deletedKeys === undefined ? budget : new ScanBudget(limits);
+  const { revision, rules } = context;
+  // With `bulkDeletes`, guards may scan as many keys as a range delete, apart from the lists.
+  const ofLists = new ScanBudget(limits);
+  const budget = rules.bulkDeletes ? new ScanBudget(limits, DELETED_PER_CHANGED) : ofLists;
   const branch = yield* chooseBranch(view, transaction, budget);
   if (budget.isExceeded) return { writes: [], answer: { ...tooManyScanned(budget), revision } };
   const { failed } = branch;
@@ -92,7 +92,7 @@ class Actions {
 
   constructor(around: TransactionContext) {
     this.#around = around;
-    this.overlay = new Overlay(around.view, around.limits);
+    this.overlay = new Overlay(around.view, around.limits, around.context.rules);
     this.#next = around.context.revision + 1;
   }
 
@@ -190,8 +190,8 @@ class Actions {
   /** Deletes a range. Scans one key more than the limit allows, to see if there are too many. */
   *#deleteKeys(range: KeyRange, wantsPrev: boolean): Applying<ActionResult | undefined> {
     const { overlay } = this;
-    const { limits, view } = this.#around;
-    if (!wantsPrev && limits.deletedKeys !== undefined) {
+    const { context, limits, view } = this.#around;
+    if (!wantsPrev && context.rules.bulkDeletes) {
       const deleted = yield* overlay.deleteInBulk(range);
       if (typeof deleted === 'number') return { type: 'deleted', deleted };
       return this.#refuse({ type: 'tooManyKeys', ...deleted });

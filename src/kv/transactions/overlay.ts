@@ -3,6 +3,7 @@ import {
   type Applied,
   type Applying,
   type ApplyLimits,
+  type ApplyRules,
   type Excess,
   type LifetimeChange,
   MAX_SUPERSEDED_BYTES,
@@ -26,6 +27,7 @@ export class Overlay {
   readonly pace = new Pace();
   readonly #view: View;
   readonly #limits: ApplyLimits;
+  readonly #rules: ApplyRules;
   readonly #changes = new Map<Key, Change>();
   /** The transaction's writes and bulk deletes, in action order. */
   readonly #writes: Write[] = [];
@@ -38,9 +40,10 @@ export class Overlay {
   #hasLifetimes = false;
   #supersededBytes = 0;
 
-  constructor(view: View, limits: ApplyLimits) {
+  constructor(view: View, limits: ApplyLimits, rules: ApplyRules) {
     this.#view = view;
     this.#limits = limits;
+    this.#rules = rules;
   }
 
   item(key: Key): Item | undefined {
@@ -54,7 +57,7 @@ export class Overlay {
     return this.#bulk?.tombstones.hides(key) === true ? undefined : this.#view.item(key);
   }
 
-  /** Deletes a range in bulk, and returns the number of keys. Requires `limits.deletedKeys`. */
+  /** Deletes a range in bulk, and returns the number of keys. */
   *deleteInBulk(range: KeyRange): Applying<number | Excess> {
     this.#bulk ??= new BulkDeletes(this.#view, this.#limits);
     const result = yield* this.#bulk.delete(range, this.#changes);
@@ -119,7 +122,7 @@ export class Overlay {
 
   /** Records the size, and the TTL or lease, of a stored item that the transaction replaces. */
   #supersede({ item, key }: Write, before: Item): void {
-    const isCounted = item !== undefined || this.#limits.deletedKeys === undefined;
+    const isCounted = item !== undefined || !this.#rules.bulkDeletes;
     if (isCounted) this.#supersededBytes += valueLength(before);
     if (before.lifetime === undefined) return;
     this.#lifetimes.set(key, before.lifetime);

@@ -26,8 +26,8 @@ export class ScanBudget {
   readonly #pageKeys: number;
   #used = 0;
 
-  constructor({ changedKeys }: ApplyLimits, max = SCANNED_PER_CHANGED * changedKeys) {
-    this.max = max;
+  constructor({ changedKeys }: ApplyLimits, perChanged = SCANNED_PER_CHANGED) {
+    this.max = perChanged * changedKeys;
     this.#pageKeys = Math.min(changedKeys, MAX_PAGE_KEYS);
   }
 

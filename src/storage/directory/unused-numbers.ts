@@ -13,7 +13,7 @@ import { COMPACTION_KEY } from '../../kv/revisions.ts';
 import type { Engine } from '../engine/engine.ts';
 import { metaAt } from '../state/state-meta.ts';
 import { replaceItem } from './new-state.ts';
-import { SHORT_REVISIONS } from '../../levels/gates.ts';
+import { SHORT_REVISIONS } from '../../levels/applying-table.ts';
 import type { Level } from '../../paxos/cluster-level.ts';
 import { StorageError } from '../database/storage-error.ts';
 

@@ -5,7 +5,7 @@ import { type BackupHead, BackupWriter, readBackup } from './backup-file.ts';
 import { ItemStream } from './item-stream.ts';
 import type { StatePart } from './state-view.ts';
 import type { State } from './state.ts';
-import { SHORT_REVISIONS } from '../../levels/gates.ts';
+import { SHORT_REVISIONS } from '../../levels/applying-table.ts';
 
 export type ByteStream = AsyncGenerator<Buffer, void, undefined>;
 

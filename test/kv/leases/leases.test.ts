@@ -22,6 +22,7 @@ import type { ClientCommand, Operation } from '../../../src/kv/operation.ts';
 import { isSystemKey } from '../../../src/kv/system-records.ts';
 import { StoreModel } from '../../harness/simulator/ghost/model/store-model.ts';
 import { applyAnnouncing } from '../announced-reads.ts';
+import { contextAt, WITHOUT_BULK_DELETES } from '../store.ts';
 
 const BALLOT = { round: 4, leader: 2 };
 const CHANGED_KEYS = 3;
@@ -49,7 +50,13 @@ class Store {
     this.#commands += 1;
     const command: ClientCommand = { id: this.id, operation, fence };
     const { ballot, revision, timeMs } = this;
-    const context = { id: this.id, revision, timeMs, ballot };
+    // Under these rules, leases have no timers. test/replica/state/renewals.test.ts tests timers.
+    const context = contextAt(revision, {
+      id: this.id,
+      timeMs,
+      ballot,
+      rules: WITHOUT_BULK_DELETES,
+    });
     const item = (one: string): Item | undefined => this.items.get(one);
     const scan = (range: KeyRange, limit: number) => this.scan(range).slice(0, limit);
     const { answer, writes } = applyAnnouncing({ item, scan }, command, context, this.limits);

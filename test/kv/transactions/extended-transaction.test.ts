@@ -13,7 +13,8 @@ import {
 } from '../../../src/kv/transactions/transaction.ts';
 import { parseMessage } from '../../../src/transport/messages/message-decoder.ts';
 import { encodeMessage } from '../../../src/transport/messages/message-encoder.ts';
-import { Store } from '../store.ts';
+import { Store, WITHOUT_BULK_DELETES } from '../store.ts';
+import type { ApplyRules } from '../../../src/kv/apply-context.ts';
 
 const id = '0'.repeat(32);
 const bytes = (text: string) => new TextEncoder().encode(text);
@@ -31,8 +32,8 @@ function exists(key: string, operand = true): Guard {
 }
 
 /** `a` is '3' at revision 1, `c` is '2' at 3, and `b` is '1' at 4, created at 2. */
-function filled(changedKeys = 100): Store {
-  const store = new Store(changedKeys);
+function filled(changedKeys = 100, rules?: ApplyRules): Store {
+  const store = new Store(changedKeys, rules);
   for (const [key = '', text = ''] of ['a3', 'b0', 'c2', 'b1']) store.put(key, text);
   return store;
 }
@@ -185,8 +186,8 @@ describe('a list', () => {
     });
   });
 
-  it('shares a limit of scanned keys with the guards', () => {
-    const store = filled(5);
+  it('shares a limit of scanned keys with the guards, without bulk deletes', () => {
+    const store = filled(5, WITHOUT_BULK_DELETES);
     const guard: Guard = { type: 'exists', key: '', end: END_OF_KEYS, operand: true };
     const counts = (start: string): Action => ({ ...all, start, count: true });
     const guards = [guard, guard, guard];

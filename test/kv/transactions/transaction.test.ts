@@ -12,7 +12,7 @@ import {
 import { StoreModel } from '../../harness/simulator/ghost/model/store-model.ts';
 import { encodeMessage } from '../../../src/transport/messages/message-encoder.ts';
 import { anyTransaction } from '../samples.ts';
-import { limits, contextAt, Store } from '../store.ts';
+import { limits, contextAt, Store, WITHOUT_BULK_DELETES } from '../store.ts';
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 
@@ -155,7 +155,7 @@ describe('a transaction', () => {
   });
 
   it('cannot change more keys than the limit, even in several actions', () => {
-    const store = new Store();
+    const store = new Store(limits.changedKeys, WITHOUT_BULK_DELETES);
     for (const key of ['k1', 'k2', 'k3']) store.put(key, 'x');
     const actions: Action[] = [put('a', '1'), { type: 'deletePrefix', prefix: 'k' }];
     expect(store.do(transaction([], actions))).toEqual({
@@ -174,7 +174,7 @@ describe('a transaction', () => {
     for (const key of keys) {
       store.do({ type: 'put', key, value, contentType: '', prev: false });
     }
-    const most = new Store(10);
+    const most = new Store(10, WITHOUT_BULK_DELETES);
     for (const [key, item] of store.items) most.items.set(key, item);
     const refused = { type: 'tooManyKeys', max: 4, actual: 5 };
     const all: Action = { type: 'deletePrefix', prefix: 'k' };
@@ -295,7 +295,10 @@ describe('any sequence of operations', () => {
     const seen = new Set<string>();
     fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 20, size: 'max' }), (steps) => {
-        const [store, model] = [new Store(), new StoreModel(limits.changedKeys)];
+        const [store, model] = [
+          new Store(limits.changedKeys, WITHOUT_BULK_DELETES),
+          new StoreModel(limits.changedKeys),
+        ];
         for (const step of steps) {
           const answer = store.do(step);
           seen.add(answer.type);

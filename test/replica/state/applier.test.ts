@@ -24,6 +24,7 @@ import type { Pausable } from '../../../src/kv/pausable.ts';
 import type { Command } from '../../../src/paxos/command.ts';
 import { Applier, type AppliedStore } from '../../../src/applier/applier.ts';
 import { put } from '../calm-world.ts';
+import { contextAt } from '../../kv/store.ts';
 
 const LIMITS = {
   applyCommands: 256,
@@ -266,12 +267,7 @@ function appliedInSteps(slots: readonly (readonly Operation[])[]) {
   const view = { item: (key: Key) => items.get(key), scan: () => [] };
   for (const [at, operations] of slots.entries()) {
     for (const operation of operations) {
-      const context = {
-        id: '0'.repeat(32),
-        revision: revisions.length,
-        timeMs: at + 1,
-        ballot: { round: 1, leader: 1 },
-      };
+      const context = contextAt(revisions.length, { timeMs: at + 1 });
       const { answer, writes } = applyCommand(view, { operation }, context, LIMITS);
       answers.push(answer);
       if (writes.length > 0) revisions.push({ revision: revisions.length + 1, writes });

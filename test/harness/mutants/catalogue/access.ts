@@ -130,8 +130,8 @@ export const ACCESS: readonly Mutant[] = [
     mutations: [
       {
         file: 'applier/applier.ts',
-        find: 'tokens?.get(command.by.name)?.createdRevision',
-        replace: 'tokens?.get(command.by.name)?.issuedRevision',
+        find: 'tokens.get(owner.name)?.createdRevision',
+        replace: 'tokens.get(owner.name)?.issuedRevision',
       },
     ],
     plan: TEAMS,

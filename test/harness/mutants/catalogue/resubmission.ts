@@ -26,7 +26,7 @@ export const RESUBMISSION: readonly Mutant[] = [
     mutations: [
       {
         file: 'applier/stamp.ts',
-        find: 'level >= WRITE_RESUBMISSION && isHigher(before, command.ballot)',
+        find: 'rules.highestBallot && isHigher(before, command.ballot)',
         replace: 'false',
       },
     ],
@@ -41,7 +41,7 @@ export const RESUBMISSION: readonly Mutant[] = [
     mutations: [
       {
         file: 'applier/stamp.ts',
-        find: 'levelOf(command.membership) >= WRITE_RESUBMISSION ? ZERO_BALLOT : before',
+        find: 'rulesAt(levelOf(command.membership)).ballotsPerEpoch ? ZERO_BALLOT : before',
         replace: 'before',
       },
     ],

@@ -5,6 +5,7 @@ import { NEWEST_LEVEL } from '../../../../src/paxos/cluster-level.ts';
 import type { Command, Slot } from '../../../../src/paxos/command.ts';
 import { commandsToApply, wallMsOf } from '../../../../src/applier/applier.ts';
 import { ballotAfter } from '../../../../src/applier/stamp.ts';
+import { rulesAt } from '../../../../src/levels/applying-table.ts';
 
 export interface Start {
   readonly slot: Slot;
@@ -54,7 +55,7 @@ export class History {
         leaderMs: wallMsOf(entry.command),
       });
     }
-    this.#mark = ballotAfter(this.#mark, entry.command, NEWEST_LEVEL);
+    this.#mark = ballotAfter(this.#mark, entry.command, rulesAt(NEWEST_LEVEL));
   }
 
   copy(): History {
