@@ -76,8 +76,6 @@ function hasPackages() {
 }
 
 function isCurrent() {
-  // A build by version 0.1.0, after a downgrade, leaves this file and does not update the stamp.
-  if (existsSync('dist/.tsbuildinfo')) return false;
   const isComplete = [MAIN, 'dist/bundle/replica-process.js', STAMP].every(existsSync);
   return isComplete && readFileSync(STAMP, 'utf8') === source;
 }
@@ -135,8 +133,8 @@ function isBuilderAlive() {
 
 function build() {
   if (isOnlyIfNeeded) console.error('Building Synod, because its source has changed.');
-  // Delete the old build first, so that a failed step cannot leave it runnable. 0.3 built into `lib`.
-  for (const old of [STAMP, 'lib', ...readdirSync('dist').map((name) => `dist/${name}`)]) {
+  // Delete the old build first, so that a failed step cannot leave it runnable.
+  for (const old of [STAMP, ...readdirSync('dist').map((name) => `dist/${name}`)]) {
     if (old !== LOCK) rmSync(old, { recursive: true, force: true });
   }
   for (const [program, ...args] of STEPS) {

@@ -24,8 +24,6 @@ const ENTRY_POINTS = {
   'scripts/draw-secret.js': '../src/dev/draw-secret.js',
   'scripts/fault.js': '../src/cli/aliases/fault.js',
   'scripts/links.js': '../src/dev/links.js',
-  'src/recover.js': './cli/aliases/recover.js',
-  'src/restore.js': './cli/aliases/restore.js',
 };
 const COMMON_JS = '{ "type": "commonjs" }\n';
 const { dependencies } = JSON.parse(readFileSync('package.json', 'utf8'));

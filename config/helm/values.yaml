@@ -29,7 +29,7 @@ settings:
   limits: { historyRevisions: 1000000000 }
 
 # Each token arrives in a Secret with the keys `token`, `ca.crt` and `endpoint`. The fields are the
-# options of `synod access add`. Tokens need cluster level 7. An empty ConfigMap of the same name
+# options of `synod access add`. An empty ConfigMap of the same name
 # owns each Secret, so that Helm deletes it.
 #   web:
 #     read: ['keys:flags/']

@@ -12,7 +12,6 @@ import {
   transportOf,
 } from '../client/transport.ts';
 import { hasCode } from '../notices/notice.ts';
-import { reasonIn, withAccessCommand } from '../notices/older-replicas.ts';
 import { messageOf } from '../runtime/errors.ts';
 import type { Context } from './contexts.ts';
 import type { Credentials, Opened } from './credentials.ts';
@@ -406,8 +405,10 @@ function isRefused(error: unknown): boolean {
 /** Maps a client error to a message and exit status. `undone` is the message's prefix. */
 export function failureOf(error: SynodError, undone: string): CommandError {
   const { code, outcome, retryable, status } = error;
-  const reason = reasonIn(error);
-  const detail = hasCode(reason, 'right_missing') ? withAccessCommand(error.detail) : error.detail;
+  const reason = error.reasonCode;
+  const detail = hasCode(reason, 'right_missing')
+    ? error.detail.replace('GET /v1/access/self', '"synod access self"')
+    : error.detail;
   const failed = (exit: number, text = `${undone}: ${detail}`, hints: readonly string[] = []) =>
     new CommandError(exit, text, hints, error);
   if (code === 'key_not_found') return failed(EXIT.noKey);

@@ -86,10 +86,6 @@ export { InvalidValue, type StandardSchema } from './schema.ts';
 export type { Elected, Store } from './store.ts';
 export type { ListOptions, PageOptions, UpdateOptions } from './options.ts';
 export type { TracedOptions } from './write.ts';
-/** @deprecated Use `BufferedResponse`. */
-export type Answer = BufferedResponse;
-/** @deprecated Use `StreamedResponse`. */
-export type OpenAnswer = StreamedResponse;
 export type {
   BufferedResponse,
   CallOptions,

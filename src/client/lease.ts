@@ -116,7 +116,7 @@ export async function grantLease(requests: Requests, options: GrantOptions): Pro
 /**
  * Acquires a lock by long polling. Each request sends the queue ticket from the previous response
  * to keep its place among the waiters. When time runs out, a final non-waiting request gives up
- * that place. Tickets need cluster level 5.
+ * that place.
  */
 export async function acquireLock(
   requests: Requests,

@@ -1,5 +1,4 @@
 /** Which members cannot serve, as shown by the CLI and the web UI. */
-import { catchUpOf } from './catch-up.ts';
 import type { ClusterStatus, MemberReport } from './routes/cluster.ts';
 
 /** Why members are not ready, by id. A member that is ready, or silent, has no entry. */
@@ -16,10 +15,7 @@ export function unreadyMembers(
   own: readonly ClusterStatus[] = [status],
 ): Unready {
   const unready = new Map<number, Reasons>();
-  for (const member of status.members.filter(({ reachable }) => reachable)) {
-    const { id } = member;
-    // Versions before 0.6.0 report only their progress.
-    const isBehind = catchUpOf(member, status.members, reports) !== undefined;
+  for (const { id } of status.members.filter(({ reachable }) => reachable)) {
     const { missing, report } = reports.find((one) => one.id === id) ?? {};
     // A member that is heard, but does not answer, may not hear the leader either.
     const deaf =
@@ -27,7 +23,7 @@ export function unreadyMembers(
         ? { reasons: [DEAF], reasonCodes: [{ code: 'report_missing', values: {}, text: DEAF }] }
         : undefined;
     const told = own.find(({ replica }) => replica === id) ?? report ?? deaf;
-    const { reasons = isBehind ? ['catching up'] : [], reasonCodes } = told ?? {};
+    const { reasons = [], reasonCodes } = told ?? {};
     if (reasons.length > 0) unready.set(id, { reasons, ...(reasonCodes && { reasonCodes }) });
   }
   return unready;

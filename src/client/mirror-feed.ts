@@ -3,9 +3,7 @@
  * evidence that it is current. Every request is linearizable, so a lagging replica cannot take the
  * mirror back, and one without a quorum cannot serve it.
  *
- * With `Prefer: progress`, a replica reports its newest revision every second. Replicas up to 0.5.0
- * do so only in the headers. Their streams are therefore reopened every two seconds, after a new
- * snapshot if the events did not reach that revision.
+ * With `Prefer: progress`, a replica reports its newest revision every second.
  */
 import { Cutoff, pause } from './cutoff.ts';
 import { HistoryGone, SynodError, Unavailable } from './errors.ts';
@@ -42,7 +40,6 @@ export type Step =
 
 const SILENCE_MS = 3_000;
 const AGAIN_MS = 50;
-const REOPEN_MS = 2_000;
 /** How much faster than the replica's this clock may run. */
 const CLOCK_RATE = 1.01;
 const PAGE_ITEMS = 1_000;
@@ -66,7 +63,7 @@ export class MirrorFeed {
     this.#requests = requests;
     this.#space = space;
     this.#range = space.range({ prefix });
-    this.#readable = new ReadablePart(requests, space.prefix + prefix);
+    this.#readable = new ReadablePart(requests);
   }
 
   get needsSnapshot(): boolean {
@@ -104,9 +101,9 @@ export class MirrorFeed {
         return { readable: response.header(READABLE), ...list.parse(response) };
       });
     for await (const page of pagesOf(read)) {
-      const definesPart = atMs === undefined && page.readable !== null;
+      const definesPart = atMs === undefined;
       atMs ??= performance.now();
-      if ((await this.#readable.hasChanged(page.readable, call)) && !definesPart) return undefined;
+      if (this.#readable.hasChanged(page.readable) && !definesPart) return undefined;
       this.#revision = page.revision;
       for (const json of page.items) items.push(new Item(this.#space.relative(json)));
     }
@@ -132,40 +129,33 @@ export class MirrorFeed {
 
   /** Follows one stream to its end. A revision that it leaves incomplete is dropped. */
   async *steps(signal: AbortSignal): AsyncGenerator<Step, void, undefined> {
-    const reopening = new Cutoff(signal);
+    const stream = new Cutoff(signal);
     let response: StreamedResponse | undefined;
     try {
       const query = { since: this.#revision, ...LATEST, ...rangeQuery(this.#range) };
       response = await this.#requests.open({
-        ...get('/v1/watch', { signal: reopening.signal }, query),
+        ...get('/v1/watch', { signal: stream.signal }, query),
         followsToken: true,
         headers: { accept: 'text/event-stream', prefer: 'progress' },
       });
-      yield* this.#stepsIn(response, reopening);
+      yield* this.#stepsIn(response);
     } catch (error) {
-      if (reopening.signal.aborted) {
-        this.#needsSnapshot = this.#goal !== undefined;
-        return;
-      }
+      if (signal.aborted) return;
       // The history is gone, the store was restored, or the token's rights have changed.
       if (!(error instanceof SynodError && error.retryable)) this.#needsSnapshot = true;
       throw error;
     } finally {
-      if (response !== undefined && !reopening.signal.aborted) {
-        this.#requests.leave(response.endpoint);
-      }
-      reopening.end();
+      if (response !== undefined && !signal.aborted) this.#requests.leave(response.endpoint);
+      stream.end();
     }
   }
 
-  async *#stepsIn(response: StreamedResponse, reopening: Cutoff): AsyncGenerator<Step, void> {
+  async *#stepsIn(response: StreamedResponse): AsyncGenerator<Step, void> {
     const opened = Number(response.headers.get('synod-revision'));
     this.#goal = { revision: opened, atMs: performance.now() };
     const sentAtMs = senderClock();
-    const readable = response.headers.get(READABLE);
-    if (await this.#hasOtherRights(readable, reopening)) return;
-    let checkedUpTo = opened;
-    let isFirst = true;
+    this.#needsSnapshot = this.#readable.hasChanged(response.headers.get(READABLE));
+    if (this.#needsSnapshot) return;
     let events: WatchEvent[] = [];
     for await (const sent of serverEventsIn(response, SILENCE_MS)) {
       const { clusterId, elapsedMs, latest } = objectOf(
@@ -175,8 +165,6 @@ export class MirrorFeed {
       if (this.#needsSnapshot) return;
       const atMs = sentAtMs(elapsedMs);
       if (typeof latest === 'number') this.#goal ??= { revision: latest, atMs };
-      else if (isFirst) reopening.limit(REOPEN_MS);
-      isFirst = false;
       const event = watchEventOf(sent, this.#space);
       if (event !== undefined && event.revision - 1 > this.#revision) {
         // The revision before may have ended without an id.
@@ -189,19 +177,9 @@ export class MirrorFeed {
         events = [];
       }
       if (this.#goal === undefined || this.#goal.revision > this.#revision) continue;
-      // A change of rights has a revision, so an idle store needs no check.
-      if (this.#goal.revision > checkedUpTo && this.#readable.mayGrowSilently(readable)) {
-        if (await this.#hasOtherRights(readable, reopening)) return;
-        checkedUpTo = this.#goal.revision;
-      }
       yield { type: 'current', atMs: this.#goal.atMs };
       this.#goal = undefined;
     }
-  }
-
-  async #hasOtherRights(readable: string | null, { signal }: Cutoff): Promise<boolean> {
-    this.#needsSnapshot = await this.#readable.hasChanged(readable, { signal });
-    return this.#needsSnapshot;
   }
 
   *#advance(upTo: number, events: readonly WatchEvent[]): Generator<Step, void> {

@@ -1,6 +1,6 @@
 /** The codes of warnings, reasons and refusals, which docs/guide/codes.md lists. */
 
-/** A warning, a reason or a refusal. Replicas before version 0.7.0 send none. */
+/** A warning, a reason or a refusal. */
 export interface Notice {
   /** Stable across versions, which may add new ones. */
   readonly code: string;

@@ -2,8 +2,7 @@
  * Tracks which part of a prefix the token may read. Lists and watches silently leave out the rest, so
  * a mirror must start over when that part changes.
  *
- * A replica names the part in a header, and ends a mirror's stream when it changes. Replicas up to
- * 0.6.0 are asked for the token's rules instead, and end a stream only if the part shrinks.
+ * A replica names the part in a header, and ends a mirror's stream when it changes.
  */
 import { bytesOf, fromBase64, toLatin1 } from './bytes.ts';
 import { SynodError } from './errors.ts';
@@ -17,56 +16,39 @@ export const ALL = 'all';
 
 export class ReadablePart {
   readonly #requests: Requests;
-  readonly #prefix: string;
-  /** The two kinds of replicas describe one part differently, and both serve during an upgrade. */
-  #known: { header?: string; rules?: string } = { header: ALL, rules: ALL };
+  #part = ALL;
 
-  constructor(requests: Requests, prefix: string) {
+  constructor(requests: Requests) {
     this.#requests = requests;
-    this.#prefix = prefix;
   }
 
   /** Whether the part that was noted last is the whole prefix. */
   get isAll(): boolean {
-    return Object.values(this.#known).every((part) => part === ALL);
+    return this.#part === ALL;
   }
 
-  /** Whether a stream with this header would go on if the part grew. */
-  mayGrowSilently(header: string | null): boolean {
-    return header === null && this.#known.rules !== ALL;
-  }
-
-  /** Notes the part that a response with this header shows, and tells if it may be a new one. */
-  async hasChanged(header: string | null, call: CallOptions): Promise<boolean> {
-    const source = header === null ? 'rules' : 'header';
-    const part = header ?? (await this.#fromRules(call));
-    if (this.#known[source] === part) return false;
-    if (this.#known[source] !== undefined) this.#known = {};
-    this.#known[source] = part;
-    return true;
+  /** Notes the part that a response with this header shows, and tells if it is a new one. */
+  hasChanged(header: string | null): boolean {
+    const before = this.#part;
+    this.#part = header ?? ALL;
+    return this.#part !== before;
   }
 
   /** Tells which keys the part that was noted last includes: none, if that cannot be found out. */
   async membership(call: CallOptions): Promise<(key: Key) => boolean> {
     if (this.isAll) return () => true;
-    const rules = (await this.#rules(call)) ?? [];
+    const rules = await this.#rules(call);
     return (key) => rules.some((rule) => letsRead(rule, toLatin1(bytesOf(key))));
   }
 
-  async #fromRules(call: CallOptions): Promise<string> {
-    const rules = this.#requests.hasCredentials ? await this.#rules(call) : undefined;
-    const isWhole = rules?.some(({ keys }) => keys !== undefined && this.#prefix.startsWith(keys));
-    return isWhole === false ? JSON.stringify(rules) : ALL;
-  }
-
-  async #rules(call: CallOptions): Promise<readonly OwnRule[] | undefined> {
+  async #rules(call: CallOptions): Promise<readonly OwnRule[]> {
     try {
       return (await send(this.#requests, AUTH.self(call))).rules;
     } catch (error) {
-      // The oldest replicas lack the route, and a proxy may hide it.
+      // A proxy may hide the route.
       const isHidden =
         error instanceof SynodError && (error.status === 404 || error.status === 403);
-      if (isHidden) return undefined;
+      if (isHidden) return [];
       throw error;
     }
   }

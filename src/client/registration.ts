@@ -372,7 +372,6 @@ export class Registration<Value = unknown> implements AsyncDisposable {
 
 async function read(requests: Requests, key: Key, call: CallOptions): Promise<Found> {
   try {
-    // Replicas up to 0.3.0 name the lease only in JSON, not in the headers of a raw value.
     const request = KV.get(key, { consistency: 'linearizable', ...call });
     const response = await requests.ask({ endsFirst: true, ...request });
     return { item: new Item(objectOf(response.json())), revision: response.revision };

@@ -2,7 +2,6 @@
  * Implements undo for the CLI and the web UI by restoring keys to their earlier values. Each write
  * is conditional on the revision seen when the undo was planned, so no newer value is overwritten.
  */
-import { OptionalNote } from './authorship.ts';
 import { bytesOf, fromBase64, textOf } from './bytes.ts';
 import { ConditionFailed, SynodError, Unavailable } from './errors.ts';
 import { apiDuration, durationMs } from './item.ts';
@@ -46,13 +45,6 @@ const PLAN_ATTEMPTS = 4;
 /** The content type of every key that is written through the etcd port. */
 const ETCD_TYPE = 'application/octet-stream';
 
-interface PlanListener {
-  /** Called once for each undone revision that the replica names. */
-  readonly onRevision?: (origin: RevisionOrigin) => void;
-  /** Called at the end if a replica was too old to check leases and rights. */
-  readonly onUnchecked?: () => void;
-}
-
 /** Names no key, because the readers of a note need rights only to the keys that were written. */
 export function undoNote(from: number, options: UndoOptions): string {
   const { deletes = false, end = '', prefix = '', start = '', to = from } = options;
@@ -63,20 +55,22 @@ export function undoNote(from: number, options: UndoOptions): string {
 }
 
 /** The note of an undo or rollback, which says what it reversed, and perhaps why. */
-export function reversalNote(what: string, skippedKeys: number, reason?: string): OptionalNote {
+export function reversalNote(what: string, skippedKeys: number, reason?: string): string {
   const text = skippedKeys > 0 ? `${what}, in part` : what;
-  return new OptionalNote(reason === undefined ? text : `${text}: ${reason}`);
+  return reason === undefined ? text : `${text}: ${reason}`;
 }
 
-/** Streams the undo plan, one step per changed key. Requests it again if the stream breaks. */
+/**
+ * Streams the undo plan, one step per changed key. Requests it again if the stream breaks.
+ * `onRevision` is called once for each undone revision that the replica names.
+ */
 export async function* undoSteps(
   send: Send,
   from: number,
   options: UndoOptions,
-  { onRevision, onUnchecked }: PlanListener = {},
+  onRevision?: (origin: RevisionOrigin) => void,
 ): AsyncIterable<Step> {
   const seen = new Set<string | number>();
-  let isChecked = true;
   let failure: unknown = new Error('the plan of the undo broke off: try again');
   for (let attempt = 0; attempt < PLAN_ATTEMPTS; attempt += 1) {
     const events = await send(KV.undoPlan(from, options));
@@ -87,10 +81,8 @@ export async function* undoSteps(
             if (!seen.has(origin.revision)) onRevision?.(origin);
             seen.add(origin.revision);
           }
-          isChecked &&= event.checked === true;
-          if (event.revision !== (options.to ?? from)) continue;
-          if (!isChecked) onUnchecked?.();
-          return;
+          if (event.revision === (options.to ?? from)) return;
+          continue;
         }
         const name = JSON.stringify(event.key ?? [event.key64]);
         if (!seen.has(name)) yield { atMs: Date.now(), ...event };
@@ -165,7 +157,7 @@ export async function writeBatch(
   send: Send,
   batch: readonly Step[],
   report: (step: Step, result: Result) => void,
-  note = new OptionalNote(),
+  note?: string,
 ): Promise<readonly number[]> {
   let left = batch;
   const drop = (result: Result, test: (step: Step, at: number) => boolean): boolean => {
@@ -177,7 +169,7 @@ export async function writeBatch(
   drop('ended', (step) => expectedOf(step) === 'ended');
   while (left.length > 0) {
     try {
-      const { revision } = await note.attach((text) => send(callOf(left, text)));
+      const { revision } = await send(callOf(left, note));
       for (const step of left) report(step, step.before === undefined ? 'deleted' : 'restored');
       return [revision];
     } catch (error) {

@@ -57,8 +57,7 @@ export const recordSchema = z
     members: text,
     /**
      * A JSON list of the declared tokens that the cluster refused when a restore was ordered, and
-     * of `NAME@CLUSTER` for those whose secret there nobody knows. They share a list because a
-     * rollback to version 0.7.0, which gives each token a known secret, empties it.
+     * of `NAME@CLUSTER` for those whose secret there nobody knows.
      */
     revoked: text,
     /** JSON pairs: the prefix of a quota that has left the values, and a revision without it. */

@@ -1,5 +1,4 @@
 /** Refuses a plan that would fail halfway, or do harm. None of these steps changes anything. */
-import { PRIORITIES, TEAM_ISOLATION, TEAMS } from '../levels/gates.ts';
 import { UsageError } from '../process/exit-status.ts';
 import { type ClusterRecord, homeOf, mayRun, NO_RECORD, ordersCluster } from './cluster-record.ts';
 import { hasSecret } from './declarations.ts';
@@ -23,7 +22,6 @@ export async function checkName({
     `the cluster ${former} cannot be renamed to ${plan.name}, which would start without its data`,
     'set nameOverride and fullnameOverride back',
     'to replace it with an empty one, remove it in an upgrade of its own',
-    'to add a second cluster to a release of version 0.6.0, first upgrade the release without it',
   );
 }
 
@@ -135,27 +133,18 @@ export async function checkCredentials(hook: Hook): Promise<Progress> {
 
 export async function checkDeclarations(hook: Hook): Promise<Progress> {
   const { plan } = hook;
-  const levels = [
-    ['tokens', TEAM_ISOLATION],
-    ['quotas', TEAMS],
-    ['members', PRIORITIES],
-  ] as const;
-  const used = levels.filter(([value]) => Object.keys(plan[value]).length > 0);
-  if (used.length === 0 || !(await keepsCluster(hook))) return DONE;
+  if (![plan.tokens, plan.quotas, plan.members].some(declares) || !(await keepsCluster(hook)))
+    return DONE;
   return askIfReachable(hook, 'whether it accepts the declared values', async (replicas, views) => {
-    const level = Math.max(...views.map((view) => view.level));
-    for (const [value, needed] of used) {
-      if (level >= needed) continue;
-      throw new UsageError(
-        `the value "${value}" needs cluster level ${needed}, and the cluster has level ${level}`,
-        `upgrade without it, run "kubectl exec ${plan.name}-1 -- synod upgrade finish --yes", and then add it`,
-      );
-    }
     refuseTakenNames(plan, await replicas.tokens());
     const members = Math.max(...views.map((view) => view.members.length));
-    if (used.some(([value]) => value === 'members'))
+    if (declares(plan.members))
       await replicas.checkMembers(Math.min(members, plan.replicas), plan.members);
   });
+}
+
+function declares(values: object): boolean {
+  return Object.keys(values).length > 0;
 }
 
 async function keepsCluster({ objects, plan }: Hook): Promise<boolean> {

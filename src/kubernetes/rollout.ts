@@ -123,8 +123,8 @@ function isDispensable(pod: Replica, all: readonly Replica[]): boolean {
 }
 
 /**
- * Why these replicas are not all ready voters that hear each other. A pod before 0.7.0 is ready
- * while it joins, and a follower may know only the former address of a pod that has restarted.
+ * Why these replicas are not all ready voters that hear each other. A follower may know only
+ * the former address of a pod that has restarted.
  */
 function problemOf(replicas: readonly Replica[]): string | undefined {
   const late = replicas.find(({ state, view }) => state !== 'ready' || !view.ready);

@@ -1,13 +1,10 @@
 /** The overview and the log: what an operator sees when replicas fail, and the lanes of a write. */
-import { resolve } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { Trace } from '../../src/client/client.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { timeText } from '../../src/ui/log/write-drawing.ts';
 import { done, order } from '../support/members.ts';
-import { buildRelease, whyNoRelease } from '../support/released-build.ts';
-import { beginUpgrade, install } from '../support/upgrade.ts';
-import { hasBrowser, sharedPage, UiPage, type View, PHONE } from './support/page.ts';
+import { hasBrowser, sharedPage, type View, PHONE } from './support/page.ts';
 import { storeOf } from './support/store.ts';
 
 const page = sharedPage({ replicas: 3 });
@@ -60,25 +57,6 @@ describe.skipIf(!hasBrowser)('the overview', () => {
     await view.sees(/Writes at least \d/);
     await cardOf(view, 3).getByText('Silent since').waitFor();
     expect(await cardOf(view, 3).getByText('unknown').count()).toBe(7);
-  });
-
-  test('shows the figures of version 0.3.0 as unknown, and does not ask it', async ({ skip }) => {
-    const reason = whyNoRelease('73bd81f6');
-    if (reason !== undefined) skip(reason);
-    const upgrade = await beginUpgrade(buildRelease('73bd81f6'));
-    const { cluster } = upgrade;
-    await cluster.replica(1).stop();
-    install(upgrade, resolve('.'), cluster.replica(1));
-    await cluster.start();
-    const view = await new UiPage(page().browser, cluster).open();
-    await cardOf(view, 2).getByText('Its version is too old to report figures.').waitFor();
-    await view.sees('Writes at least 0');
-    expect(await cardOf(view, 2).getByText('unknown').count()).toBe(7);
-    await view.shoot('upgrade');
-    expect(await view.faults()).toEqual([]);
-    const metrics = await (await fetch(`${cluster.replica(2).clientUrl}/metrics`)).text();
-    expect(metrics).toContain('synod_peer_refusals_total');
-    expect(metrics).not.toContain('noRoute');
   });
 
   test('follows the loss of the leader, the loss of the quorum, and the recovery', async () => {

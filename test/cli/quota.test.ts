@@ -56,15 +56,6 @@ test('two admins who each set one limit at the same moment both succeed', async 
   expect((await store.quotas.list()).quotas).toMatchObject([{ maxKeys: 5, maxBytes: 9 }]);
 });
 
-test('below level 7, one limit is set with a warning', async () => {
-  const { replica, store, url } = await startStore();
-  replica.level = 6;
-  await store.quotas.set('a', { maxKeys: 5, maxBytes: 1 });
-  expect(await run({ endpoints: url }, setQuota, 'a', { bytes: '9' })).toMatch(
-    /^0: Warning: below cluster level 7.*a\t0\t5\t0\t9/s,
-  );
-});
-
 test('set needs a prefix and a limit, and warns of a limit below the usage', async () => {
   const { store, url } = await startStore();
   const user = { endpoints: url };

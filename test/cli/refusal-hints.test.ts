@@ -5,7 +5,6 @@ import { notice } from '../../src/notices/notice.ts';
 
 test.each([
   ['by its code', 'reworded', notice('token_expired', { name: 'web' }), 0],
-  ['by the text of an older replica', 'the token "web" has expired: an admin can', undefined, 0],
   ['from a missing one', 'a valid token is required', undefined, 1],
 ])('an expired token is told apart %s', (_, detail, reasonCode, hints) => {
   const refused = {

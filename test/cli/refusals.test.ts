@@ -55,7 +55,8 @@ test('a command does without the `fetch` of the platform, which takes long to lo
 describe('a refusal says what to do', () => {
   test('if the rules of the token do not allow it', async () => {
     const detail = 'the rules of this token do not allow this: GET /v1/access/self lists them';
-    const endpoints = await answering(403, { code: 'forbidden', detail });
+    const reasonCode = { code: 'right_missing', values: {}, text: detail };
+    const endpoints = await answering(403, { code: 'forbidden', detail, reasonCode });
     const [status, said] = await readWith({ endpoints });
     expect(status).toBe(7);
     expect(said).toContain('"synod access self" lists them');

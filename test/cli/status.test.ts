@@ -1,6 +1,7 @@
 import { expect, test, vi } from 'vitest';
-import { health } from '../../src/cli/cluster/health.ts';
 import { status } from '../../src/cli/cluster/status.ts';
+import { upgrade } from '../../src/cli/cluster/upgrade.ts';
+import { OLDEST_SERVED_LEVEL } from '../../src/paxos/cluster-level.ts';
 import { notice, warningFields } from '../../src/notices/notice.ts';
 import { startStore } from '../client/store.ts';
 import { run } from './undo-commands.ts';
@@ -19,10 +20,12 @@ test('status ends with the warnings and full disks, and points to health', async
   );
 });
 
-test('health fails for a joining member, even if that calls itself ready', async () => {
+test('upgrade names both ways only for a cluster that this version cannot join', async () => {
   const { replica, url } = await startStore();
-  const ready = replica.status();
-  const members = ready.members.map((one) => (one.id === 1 ? { ...one, role: 'joining' } : one));
-  vi.spyOn(replica, 'status').mockReturnValue({ ...ready, members });
-  expect(await run({ endpoints: url }, health, '', {})).toMatch(/^8: .*replica 1\W+is joining/s);
+  const now = replica.status();
+  const told = vi.spyOn(replica, 'status');
+  told.mockReturnValue({ ...now, level: OLDEST_SERVED_LEVEL });
+  expect(await run({ endpoints: url }, upgrade, '', {})).not.toContain('two ways');
+  told.mockReturnValue({ ...now, level: OLDEST_SERVED_LEVEL - 1 });
+  expect(await run({ endpoints: url }, upgrade, '', {})).toMatch(/stop all.*live to 0\.8\.0/s);
 });

@@ -15,7 +15,7 @@ test('a plan that breaks off and is requested again names each revision once', a
   const fetch = () => Promise.resolve(streams.shift() ?? Response.error());
   await using store = connect('http://127.0.0.1:1', { fetch });
   const named: number[] = [];
-  const listener = { onRevision: ({ revision }: { revision: number }) => named.push(revision) };
+  const listener = ({ revision }: { revision: number }) => named.push(revision);
   await collect(undoSteps((call) => store.send(call), 1, { to: 2 }, listener));
   expect(named).toEqual([1, 2]);
 });

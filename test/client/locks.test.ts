@@ -174,13 +174,9 @@ test('waiters keep their order over many requests and a broken connection', asyn
   await server.close();
 });
 
-test('below level 5 a waiter gets no ticket, and a wrong ticket is refused', async () => {
-  const { replica, store } = await startStore();
-  replica.level = 4;
+test('a wrong ticket is refused', async () => {
+  const { store } = await startStore();
   await store.lock('a');
-  await expect(
-    store.locks.acquire('a', '1s', { waitMs: 1, stayQueued: true }),
-  ).rejects.not.toHaveProperty('problem.ticket');
   await expect(store.locks.acquire('a', '1s', { ticket: '7' })).rejects.toThrow('last response');
   await store.close();
 });

@@ -37,8 +37,6 @@ export class ModelCluster {
   secrets: readonly string[] = [];
   /** The keys that the token may not read. */
   hidden: readonly string[] = [];
-  /** Whether replicas send `Synod-Readable`, as those after 0.6.0 do. */
-  namesReadable = true;
   /** Runs before each request is served. */
   onRequest: ((url: URL, request: PlainRequest) => void) | undefined;
   /** The chance of each fault, for each message. */
@@ -48,12 +46,10 @@ export class ModelCluster {
   now: Version = { revision: 0, atMs: 0, keys: new Map(), changed: [] };
   oldest = 0;
   readonly #random: Random;
-  readonly #hasProgress: boolean;
   #leaseIds = 0;
 
-  constructor(random: Random, hasProgress: boolean) {
+  constructor(random: Random) {
     this.#random = random;
-    this.#hasProgress = hasProgress;
     this.versions.push(this.now);
   }
 
@@ -197,7 +193,7 @@ export class ModelCluster {
   #watch(query: URLSearchParams, { headers, signal }: PlainRequest): PlainResponse {
     let upTo = Number(query.get('since'));
     if (upTo < this.oldest || signal?.aborted) return this.#problem(410, 'compacted');
-    const hasProgress = this.#hasProgress && headers['prefer']?.includes('progress') === true;
+    const hasProgress = headers['prefer']?.includes('progress') === true;
     let heartbeat: NodeJS.Timeout | undefined;
     let to: ReadableStreamDefaultController<Uint8Array> | undefined;
     const end = (): void => {
@@ -229,10 +225,9 @@ export class ModelCluster {
     };
     const [secret, hidden] = [secretIn(headers), this.hidden];
     const check = (): void => {
-      const isCut =
-        hasProgress && this.namesReadable
-          ? this.hidden.join() !== hidden.join()
-          : this.hidden.some((key) => !hidden.includes(key));
+      const isCut = hasProgress
+        ? this.hidden.join() !== hidden.join()
+        : this.hidden.some((key) => !hidden.includes(key));
       if (!isCut && this.#accepts(secret)) return;
       to?.close();
       end();
@@ -266,7 +261,7 @@ export class ModelCluster {
 
   #respond(status: number, text: string): PlainResponse {
     const headers = new Headers({ 'synod-revision': `${this.now.revision}` });
-    if (this.namesReadable) headers.set('synod-readable', this.hidden.join() || 'all');
+    headers.set('synod-readable', this.hidden.join() || 'all');
     const arrayBuffer = async () => new TextEncoder().encode(text).buffer;
     return { status, headers, body: null, arrayBuffer };
   }

@@ -16,9 +16,7 @@ function start(seed: number) {
   const random = new Random(seed);
   const jitter = vi.spyOn(Math, 'random').mockImplementation(() => random.next());
   onTestFinished(() => jitter.mockRestore());
-  const hasProgress = random.chance(0.7);
-  const cluster = new ModelCluster(random, hasProgress);
-  cluster.namesReadable = hasProgress && random.chance(0.7);
+  const cluster = new ModelCluster(random);
   cluster.secrets = ['0'];
   const token = (): string => cluster.secrets.at(-1) ?? '';
   const store = connect(random.chance(0.5) ? [A] : [A, B], { fetch: cluster.fetch, token });
@@ -38,7 +36,7 @@ function start(seed: number) {
   };
   const heal = (): void =>
     void Object.assign(cluster, { loss: 0, silentUntilMs: 0, onRequest: undefined });
-  return { cluster, disturb, hasProgress, heal, random, rotate, store };
+  return { cluster, disturb, heal, random, rotate, store };
 }
 
 function stateOf(copy: { get(key: string): unknown }): string {
@@ -55,7 +53,7 @@ async function settled<T>(promise: Promise<T>): Promise<T> {
 }
 
 test.each(SEEDS)('seed %i: a mirror shows only states of the store, in order', async (seed) => {
-  const { cluster, disturb, hasProgress, heal, random, store } = start(seed);
+  const { cluster, disturb, heal, random, store } = start(seed);
   const stateAt = (revision: number) =>
     KEYS.slice(0, -1)
       .map((key) => cluster.at(revision).keys.get(key)?.value)
@@ -98,7 +96,7 @@ test.each(SEEDS)('seed %i: a mirror shows only states of the store, in order', a
   expect([mirror.isCurrent, statuses.length]).toEqual([true, reports]);
   expect(stateOf(replayed)).toBe(stateAt(cluster.now.revision));
   const touching = cluster.versions.filter(({ changed }) => changed.some((key) => key !== 'other'));
-  const expected = hasProgress && cluster.oldest === 0 ? touching : events;
+  const expected = cluster.oldest === 0 ? touching : events;
   expect(events).toEqual(
     expected.map(({ revision }) => ({
       revision,
@@ -157,8 +155,7 @@ test.each(SEEDS)('seed %i: a current mirror shows what its token may read', asyn
   const { onRequest } = cluster;
   cluster.onRequest = (...request) => {
     onRequest?.(...request);
-    // An older replica cannot tell of rights that change, and change back, between two requests.
-    if (cluster.namesReadable && random.chance(0.1)) changeRights();
+    if (random.chance(0.1)) changeRights();
   };
   cluster.write(KEYS.map((key) => [key, '0']));
   const mirror = await settled(store.json().mirror('m/'));
@@ -168,12 +165,12 @@ test.each(SEEDS)('seed %i: a current mirror shows what its token may read', asyn
         hidden.includes(key) ? undefined : cluster.at(mirror.revision).keys.get(key)?.value,
     });
   for (let step = 1; step < 30; step += 1) {
-    if (cluster.namesReadable ? random.chance(0.2) : step % 14 === 0) changeRights();
+    if (random.chance(0.2)) changeRights();
     cluster.write([[random.pick(KEYS), `${step}`]]);
     await disturb();
     const sinceMs = mirror.isCurrent ? performance.now() - CURRENT_MS : -1;
     const allowed = rights.filter(({ untilMs }) => untilMs > sinceMs).map(listedWith);
-    expect(allowed.includes(stateOf(mirror)) || !cluster.namesReadable).toBe(true);
+    expect(allowed).toContain(stateOf(mirror));
   }
   heal();
   await vi.advanceTimersByTimeAsync(15_000);

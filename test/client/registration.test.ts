@@ -75,7 +75,7 @@ test('a live owner keeps its key, even against the same value', async () => {
 
 function startModel() {
   useFakeClock();
-  const cluster = new ModelCluster(new Random(1), true);
+  const cluster = new ModelCluster(new Random(1));
   const values = () => cluster.versions.slice(1).map(({ keys }) => keys.get('k')?.value);
   return { cluster, store: connect(A, { fetch: cluster.fetch }), values };
 }

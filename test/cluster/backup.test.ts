@@ -32,7 +32,7 @@ async function takeBackup(from: ReplicaProcess, file: string): Promise<IncomingM
 
 async function restore(file: string, config: string): Promise<{ code: unknown; said: string }> {
   const log = join(folder(), 'restore.log');
-  const args = [join('dist', 'src', 'restore.js'), '--file', file, '--config', config];
+  const args = ['dist/src/cli/main.js', 'restore', '--file', file, '--config', config];
   const child = startChild(process.execPath, args, { output: log });
   return { code: await child.ended, said: readFileSync(log, 'utf8') };
 }

@@ -63,8 +63,8 @@ it('tells a watch from before a restore where it can begin again', async () => {
   const file = join(dirname(configFile), 'a.backup');
   const backup = await fetch(`${old.clientUrl}/v1/snapshot`);
   writeFileSync(file, new Uint8Array(await backup.arrayBuffer()));
-  const restore = join('dist', 'src', 'restore.js');
-  execFileSync(process.execPath, [restore, '--file', file, '--config', configFile]);
+  const restore = ['dist/src/cli/main.js', 'restore'];
+  execFileSync(process.execPath, [...restore, '--file', file, '--config', configFile]);
   await cluster.start();
   const put = await fetch(`${replica.clientUrl}/v1/kv/k`, { method: 'PUT', body: 'new' });
   const revision = put.headers.get('Synod-Revision');

@@ -186,8 +186,6 @@ test.each<[string, Command, (release: ModelRelease) => unknown]>([
     ({ cluster }) => cluster.access.tokens.set('web', { name: 'web', rules: [] }),
   ],
   ['is not from this chart', { tokens: ['web'] }, ({ api }) => api.secrets.set('token-web', {})],
-  ['needs cluster level 7', { tokens: ['web'] }, ({ cluster }) => (cluster.level = 6)],
-  ['needs cluster level 6', { quotas: ['web/'] }, ({ cluster }) => (cluster.level = 5)],
   ['keep storage.size=1536Mi', { size: '2Gi' }, () => {}],
   ['synod-1 objects', {}, ({ cluster }) => (cluster.objection = 'objects')],
   ['cannot be tried', {}, ({ api }) => api.secrets.delete('tls')],

@@ -16,7 +16,7 @@ test.each(['serve', 'dev', 'restore', 'recover', 'fault', 'learn'])(
 );
 
 test.each(['restore', 'recover'])('%s continues when nobody reads what it prints', (name) => {
-  const programs = [path.resolve('dist', 'src', `${name}.js`), `${MAIN} ${name}`];
+  const programs = [path.resolve(`dist/src/cli/aliases/${name}.js`), `${MAIN} ${name}`];
   for (const program of programs) {
     // The reader has ended long before the program writes.
     const script = `{ "$0" ${program} --help; echo "status $?" >&2; } | true`;

@@ -59,7 +59,7 @@ async function restored(
   const directory = makeFolder();
   const cluster = await layOutCluster({ directory, founders: 1, etcd: true });
   const config = join(directory, 'replica-1.json');
-  const restore = ['dist/src/restore.js', '--file', backup, '--config', config];
+  const restore = ['dist/src/cli/main.js', 'restore', '--file', backup, '--config', config];
   expect(await runProgram(process.execPath, restore)).toMatchObject({ status: 0 });
   const replica = cluster.replica(1);
   replica.environment = environment;

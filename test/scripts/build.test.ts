@@ -1,5 +1,5 @@
 /** `npm start` after an installation, after an update, and on a machine without a compiler. */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import {
   cpSync,
   existsSync,
@@ -32,7 +32,7 @@ const COPIED = [
 const SOURCES = [
   'src/replica-process',
   'src/storage/database/batch-thread',
-  ...['cluster', 'fault', 'recover', 'restore'].map((name) => `src/cli/aliases/${name}`),
+  ...['cluster', 'fault'].map((name) => `src/cli/aliases/${name}`),
   'src/cli/main',
   'src/cli/start',
   'src/client/client',
@@ -82,16 +82,6 @@ class Checkout {
 
   removeBuild(): void {
     rmSync(path.join(this.#folder, 'dist'), { recursive: true });
-  }
-
-  /** Builds like version 0.1.0, which neither writes nor removes the note about the source. */
-  buildAsBefore(): void {
-    const compiler = path.resolve('node_modules/.bin/tsc');
-    execFileSync(
-      compiler,
-      ['-p', 'tsconfig.build.json', '--incremental', '--tsBuildInfoFile', 'dist/.tsbuildinfo'],
-      { cwd: this.#folder },
-    );
   }
 
   start(option = '--if-needed'): { readonly status: number | null; readonly said: string } {
@@ -152,27 +142,6 @@ test('after npm ci, builds where there is a compiler, and otherwise does nothing
   checkout.installPackages();
   expect(checkout.start('--if-possible').status).toBe(0);
   expect(checkout.built).toContain('first');
-});
-
-test('never mistakes a build of version 0.1.0 for its own after an upgrade or downgrade', () => {
-  const checkout = new Checkout();
-  checkout.writeSource('src/main.ts', 'released');
-  checkout.buildAsBefore();
-  checkout.writeSource('src/main.ts', 'upgraded');
-  checkout.removePackages();
-  const refused = { status: 1, said: expect.stringContaining(ADVICE) };
-  expect(checkout.start()).toEqual(refused);
-
-  checkout.installPackages();
-  expect(checkout.start().status).toBe(0);
-  checkout.writeSource('src/main.ts', 'released');
-  checkout.buildAsBefore();
-  checkout.writeSource('src/main.ts', 'upgraded');
-  checkout.removePackages();
-  expect(checkout.start()).toEqual(refused);
-  checkout.installPackages();
-  expect(checkout.start().status).toBe(0);
-  expect(checkout.built).toContain('upgraded');
 });
 
 test('a failed build does not leave the server of an earlier version behind', () => {

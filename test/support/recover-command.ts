@@ -27,7 +27,7 @@ export async function recoverWith(
   ...args: readonly string[]
 ): Promise<Recovered> {
   const logFile = join(folder(), 'recover.log');
-  const command = [...flags, join('dist', 'src', 'recover.js'), ...args];
+  const command = [...flags, 'dist/src/cli/aliases/recover.js', ...args];
   const child = startChild(process.execPath, command, { output: logFile });
   return { code: await child.ended, said: readFileSync(logFile, 'utf8') };
 }

@@ -18,10 +18,9 @@ apply: { program: apply, account: apply, argo: Sync }
 after: { program: after, account: apply, helm: 'post-install,post-upgrade,post-rollback', argo: Skip }
 {{- end }}
 
-{{/* Version 0.6.0 may have left a Job "after-rollback" running. */}}
 {{- define "synod.jobNames" -}}
 {{- $names := list -}}
-{{- range append (include "synod.jobs" . | fromYaml | keys | sortAlpha) "after-rollback" -}}
+{{- range include "synod.jobs" . | fromYaml | keys | sortAlpha -}}
 {{- $names = append $names (print (include "synod.name" $) "-" .) -}}
 {{- end -}}
 {{ toJson $names }}

@@ -1,9 +1,8 @@
 /** Fetches and summarizes the cluster status that the replicas report. */
 import { reliableSpare, type Unready } from '../../client/member-readiness.ts';
-import type { ClusterStatus, MemberReport, Quorums } from '../../client/routes/cluster.ts';
+import type { ClusterStatus, MemberReport } from '../../client/routes/cluster.ts';
 import { SynodError } from '../../client/client.ts';
 import { type Notice, textsOf } from '../../notices/notice.ts';
-import { warningsIn } from '../../notices/older-replicas.ts';
 import { CommandError } from '../../process/exit-status.ts';
 import type { Session } from '../session.ts';
 
@@ -86,11 +85,11 @@ export function warningsOf(
   best: ClusterStatus | undefined,
   views: readonly (ClusterStatus | undefined)[],
 ): readonly Notice[] {
-  const known = warningsIn(best ?? {});
+  const known = best?.warningCodes ?? [];
   const others = views
     .filter((view) => view !== undefined)
     .flatMap((view) =>
-      warningsIn(view)
+      (view.warningCodes ?? [])
         .filter(({ text }) => !textsOf(known).includes(text))
         .map(({ code, text, values }) => ({
           code,
@@ -116,32 +115,13 @@ export interface Voters {
 }
 
 /** Counts voters against the cluster's configured quorums, which need not be majorities. */
-export async function countVoters(
-  session: Session,
-  view: ClusterStatus,
-  unready: Unready = new Map(),
-): Promise<Voters> {
+export function countVoters(view: ClusterStatus, unready: Unready = new Map()): Voters {
   const voters = view.members.filter(({ role }) => role === 'voter' || role === 'suspect');
   const answering = voters.filter(({ reachable, role }) => reachable && role === 'voter').length;
   const majority = Math.floor(voters.length / 2) + 1;
-  const { phase1 = majority, phase2 = majority } =
-    view.quorums ?? (await askQuorums(session, view)) ?? {};
+  const { phase1 = majority, phase2 = majority } = view.quorums ?? {};
   const spare = reliableSpare(answering - Math.max(phase1, phase2), view, unready);
   return { all: voters.length, answering, spare, canWrite: answering >= phase2 };
-}
-
-/** Version 0.1.0 tells its quorums only in a dry run, which needs a leader. */
-async function askQuorums(session: Session, view: ClusterStatus): Promise<Quorums | undefined> {
-  if (view.leader === null) return undefined;
-  try {
-    const report = await session.client.cluster.moveLeader(view.leader, {
-      dryRun: true,
-      timeoutMs: ASK_MS,
-    });
-    return 'before' in report ? report.before.quorums : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 export function votersSentence(

@@ -2,7 +2,6 @@
 import { type Reasons, type Unready, unreadyMembers } from '../../client/member-readiness.ts';
 import type { BackupAge, ClusterStatus } from '../../client/routes/cluster.ts';
 import { type Notice, notice, textsOf, warningFields } from '../../notices/notice.ts';
-import { reasonsIn } from '../../notices/older-replicas.ts';
 import type { Call } from '../command-tree.ts';
 import type { Session } from '../session.ts';
 import { roundedDuration } from '../durations.ts';
@@ -24,9 +23,6 @@ interface Check {
   readonly detail: string;
 }
 
-/** The versions that neither give nor relay reports. */
-const NO_REPORTS = /^0\.[1-3]\./;
-
 export async function health({ session }: Call<object>): Promise<number> {
   const { endpoints, out } = session;
   const views = await Promise.all(endpoints.map((endpoint) => viewFrom(session, endpoint)));
@@ -44,7 +40,7 @@ export async function health({ session }: Call<object>): Promise<number> {
       own,
       view,
     });
-    const voters = await countVoters(session, view, unready);
+    const voters = countVoters(view, unready);
     const isServing = view.leader !== null && voters.spare >= 0;
     checks.push(
       { check: 'leader', ok: view.leader !== null, detail: leaderOf(view) },
@@ -78,9 +74,8 @@ async function findUnready(session: Session, { endpoint, own, view }: Views): Pr
     ({ id, reachable }) => reachable && !own.some(({ replica }) => replica === id),
   );
   const reports = unasked.length === 0 ? [] : await reportsFrom(session, endpoint);
-  const canReport = view.members.every(({ version }) => !NO_REPORTS.test(version));
   const mute = unasked
-    .filter(({ id }) => canReport && !reports.some((one) => one.id === id && one.report !== null))
+    .filter(({ id }) => !reports.some((one) => one.id === id && one.report !== null))
     .map(
       ({ id }) =>
         [
@@ -114,7 +109,8 @@ function unreadyWarnings(views: readonly (ClusterStatus | undefined)[]): readonl
   return views.flatMap((view) => {
     if (view?.ready !== false) return [];
     const text = `replica ${view.replica} is not ready: ${view.reasons.join('; ')}`;
-    return notice('replica_not_ready', { replica: view.replica, causes: reasonsIn(view) }, text);
+    const causes = view.reasonCodes ?? [];
+    return notice('replica_not_ready', { replica: view.replica, causes }, text);
   });
 }
 
@@ -138,7 +134,6 @@ function leaderOf({ leader }: ClusterStatus): string {
 
 function memberChecks({ members }: ClusterStatus, unready: Unready): readonly Check[] {
   return members.map(({ disk, id, memory, reachable, lag, role }) => {
-    // Older versions do not report their memory.
     const isShort = memory === 'low' || memory === 'full';
     const problems = [
       ...(reachable ? [] : ['does not answer its peers']),
@@ -148,8 +143,6 @@ function memberChecks({ members }: ClusterStatus, unready: Unready): readonly Ch
       ...(unready.has(id) && role !== 'suspect'
         ? [`is not ready: ${unready.get(id)?.reasons.join('; ')}`]
         : []),
-      // Versions before 0.7.0 call themselves ready while they join.
-      ...(role === 'joining' && !unready.has(id) ? ['is joining, and has no vote yet'] : []),
       ...(role === 'suspect' ? ['may have lost votes, and has to rejoin'] : []),
     ];
     return {

@@ -4,10 +4,6 @@ import type { Call } from '../command-tree.ts';
 import { amount } from '../progress.ts';
 
 const COUNTS = ['REQUESTS', 'REFUSALS', 'RECEIVED', 'SENT'];
-const WHY_MISSING = {
-  noAnswer: 'it does not answer',
-  oldVersion: 'it is older than 0.6.0',
-} as const;
 
 export async function load({ options, session }: Call<{ readonly total?: true }>): Promise<void> {
   const { out } = session;
@@ -23,6 +19,6 @@ export async function load({ options, session }: Call<{ readonly total?: true }>
   const head = ['CALLER', ...COUNTS.map((count) => (isTotal ? count : `${count}/S`)), 'WATCHES'];
   if (session.isJson) out.json(found);
   else out.table(head, found.callers.map(rowOf));
-  for (const { id, reason } of found.missing)
-    out.note(`The load of replica ${id} is not included: ${WHY_MISSING[reason]}.`);
+  for (const { id } of found.missing)
+    out.note(`The load of replica ${id} is not included: it does not answer.`);
 }

@@ -1,12 +1,12 @@
 /** `synod quota`: limits on the keys and bytes below a prefix. */
 import { bytesOf, fromBase64 } from '../../client/bytes.ts';
 import type { Key } from '../../client/names.ts';
-import type { Quota, QuotaChanged, QuotaLimits } from '../../client/routes/quotas.ts';
+import type { Quota, QuotaLimits } from '../../client/routes/quotas.ts';
 import { UsageError } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { keyArgument, type KeyOptions, shownKey } from '../keys/key-argument.ts';
-import { codeOf, type Session } from '../session.ts';
+import type { Session } from '../session.ts';
 import { parseSize, sizeText } from '../sizes.ts';
 
 export interface PrefixOptions extends KeyOptions {
@@ -20,8 +20,6 @@ export interface LimitOptions extends PrefixOptions {
 const HEAD = ['PREFIX', 'KEYS', 'MAX KEYS', 'BYTES', 'MAX BYTES', 'USED'];
 const CHECK = ['quota'];
 const NONE = 'none';
-const NOT_ATOMIC =
-  'Warning: below cluster level 7, the other limit is read and written back, which undoes a change of it at the same moment.';
 const ONLY_MEASURES =
   'Without a limit, the quota only measures the usage; "synod quota delete" removes it.';
 const NO_WILDCARD =
@@ -37,7 +35,10 @@ export async function listQuotas({ session }: Call<object>): Promise<void> {
 export async function setQuota(command: Call<LimitOptions>): Promise<void> {
   const { session } = command;
   const prefix = prefixOf(command);
-  const changed = await setLimits(session, prefix, limitsOf(command.options));
+  const limits = limitsOf(command.options);
+  const changed = await session.write({ undone: 'not set', check: CHECK }, ({ quotas }, call) =>
+    quotas.set(prefix, limits, call),
+  );
   // The quota is set, so a failure to read its usage must not fail the command.
   const quota = await quotaOn(session, prefix).catch(() => undefined);
   if (session.isJson) session.out.json(changed);
@@ -73,26 +74,6 @@ function limitsOf({ bytes, keys }: LimitOptions): Partial<QuotaLimits> {
     ...(keys !== undefined && { maxKeys: keys === NONE ? null : parseWhole('--keys', keys) }),
     ...(bytes !== undefined && { maxBytes: bytes === NONE ? null : parseSize('--bytes', bytes) }),
   };
-}
-
-async function setLimits(
-  session: Session,
-  prefix: Key,
-  limits: Partial<QuotaLimits>,
-): Promise<QuotaChanged> {
-  try {
-    return await session.write({ undone: 'not set', check: CHECK }, ({ quotas }, call) =>
-      quotas.set(prefix, limits, call),
-    );
-  } catch (error) {
-    // Below cluster level 7, both limits are required. Version 0.6.0 says so with `invalid_json`.
-    const needsBoth = ['level_too_low', 'invalid_json'].includes(codeOf(error) ?? '');
-    if (!needsBoth || ('maxKeys' in limits && 'maxBytes' in limits)) throw error;
-    const { maxBytes = null, maxKeys = null } = (await quotaOn(session, prefix)) ?? {};
-    const changed = await setLimits(session, prefix, { maxKeys, maxBytes, ...limits });
-    session.out.note(NOT_ATOMIC);
-    return changed;
-  }
 }
 
 async function quotaOn(session: Session, wanted: Key): Promise<Quota | undefined> {

@@ -37,7 +37,7 @@ export async function status({ session }: Call<object>): Promise<void> {
     findWarnings(session, view),
   ]);
   const unready = unreadyMembers(view, reports);
-  out.note(votersSentence(await countVoters(session, view, unready), view));
+  out.note(votersSentence(countVoters(view, unready), view));
   if (view.leader === null) out.note('No replica leads at the moment.');
   for (const member of view.members) {
     if (member.reachable && member.memory === 'full')

@@ -1,14 +1,12 @@
 /** `synod apply`: writes a plan in one transaction, which fails if one of its keys has changed since. */
 import { isUtf8 } from 'node:buffer';
-import { NOTE_DROPPED } from '../keys/authorship-text.ts';
-import { OptionalNote } from '../../client/authorship.ts';
 import { ConditionFailed } from '../../client/errors.ts';
 import { ATOMIC_BYTES, ATOMIC_KEYS } from '../../client/undo.ts';
 import { MAX_NOTE_BYTES } from '../../kv/authorship.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { printable } from '../../process/terminal-text.ts';
 import type { Call } from '../command-tree.ts';
-import { limitOf } from '../keys/import.ts';
+import { maxValueBytes } from '../keys/import.ts';
 import { shownKey } from '../keys/key-argument.ts';
 import { amount, keyCount } from '../progress.ts';
 import type { Session } from '../session.ts';
@@ -54,7 +52,6 @@ export async function apply(call: Call<ApplyOptions>): Promise<void> {
       [...error.hints, `run it again to continue, or undo them:  ${undoOf(revisions)}`],
     );
   }
-  if (note.isDropped) out.note(NOTE_DROPPED);
   const [revision, undo] = [revisions.at(-1), undoOf(revisions) || undefined];
   if (isJson) return out.json({ ...counts, revision, undo });
   const shown = (['added', 'changed', 'removed', 'unchanged'] as const).map((name) =>
@@ -64,9 +61,9 @@ export async function apply(call: Call<ApplyOptions>): Promise<void> {
   if (undo !== undefined) out.note(`To undo this:  ${undo}`);
 }
 
-function noteOf({ note }: ApplyOptions): OptionalNote {
+function noteOf({ note }: ApplyOptions): string | undefined {
   const bytes = Buffer.byteLength(note ?? '');
-  if (bytes <= MAX_NOTE_BYTES) return new OptionalNote(note);
+  if (bytes <= MAX_NOTE_BYTES) return note;
   throw new UsageError(`--note has ${bytes} bytes; at most ${MAX_NOTE_BYTES} are allowed`);
 }
 
@@ -82,7 +79,7 @@ function undoOf(revisions: readonly number[]): string {
 }
 
 async function refuseLargeValues(session: Session, changes: readonly Change[]): Promise<void> {
-  const maxBytes = changes.length === 0 ? Infinity : await limitOf(session, 'valueBytes');
+  const maxBytes = changes.length === 0 ? Infinity : await maxValueBytes(session);
   for (const { after, key } of changes) {
     if (after === undefined || after.value.length <= maxBytes) continue;
     const text = `nothing was changed: "${printable(key.toString())}" has ${after.value.length} bytes; at most ${maxBytes} are allowed`;
@@ -124,7 +121,7 @@ function valueJson(bytes: Uint8Array): { readonly value: string; readonly encodi
 async function write(
   session: Session,
   batch: readonly Change[],
-  optional: OptionalNote,
+  note: string | undefined,
 ): Promise<number> {
   const guards = batch.map(({ before, key }) => ({
     ...keyJson(key),
@@ -145,8 +142,9 @@ async function write(
   const [{ after, before, key } = { key: Buffer.of() }] = batch;
   const isOneLarge = batch.length === 1 && Buffer.byteLength(json) > ATOMIC_BYTES;
   try {
-    const { revision } = await session.write({ undone: 'nothing was changed' }, ({ kv }, call) =>
-      optional.attach((note): Promise<{ readonly revision: number }> =>
+    const { revision } = await session.write(
+      { undone: 'nothing was changed' },
+      ({ kv }, call): Promise<{ readonly revision: number }> =>
         isOneLarge && after !== undefined
           ? kv.put(key, after.value, {
               ifRevision: before?.revision ?? 0,
@@ -155,7 +153,6 @@ async function write(
               ...call,
             })
           : kv.txn(json, { note, ...call }),
-      ),
     );
     return revision;
   } catch (error) {

@@ -15,5 +15,3 @@ export function noteText(note: string, isTerminal: boolean): string {
   const isCut = isTerminal && characters.length > SHOWN_CHARACTERS;
   return isCut ? `${characters.slice(0, SHOWN_CHARACTERS).join('')}...` : characters.join('');
 }
-
-export const NOTE_DROPPED = 'Warning: the note was not kept, because the cluster is below level 8.';

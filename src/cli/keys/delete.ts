@@ -188,7 +188,7 @@ async function deleteInSteps(call: Call<DeleteOptions>, range: Range): Promise<v
         kv.txn(json, { fence, ...given }),
       ));
     } catch (error) {
-      // Below cluster level 5, the size of the values also limits a batch.
+      // Long keys or a full disk can make a batch too large.
       if (!isTooLarge(error) || keys.length === 1) throw error;
       limit = Math.ceil(keys.length / 2);
       continue;

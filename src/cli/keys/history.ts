@@ -1,9 +1,7 @@
 /** `synod history`: prints a key's earlier values, or a prefix's revisions, newest first. */
 import type { Authorship } from '../../client/authorship.ts';
-import { SynodError } from '../../client/errors.ts';
 import type { Key } from '../../client/names.ts';
 import { historyItemsIn, type HistoryJson, type RevisionSummary } from '../../client/routes/kv.ts';
-import { CommandError, EXIT } from '../../process/exit-status.ts';
 import { keyHints, noteWildcard } from './meant-prefix.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
@@ -29,7 +27,7 @@ export async function history({ args, options, session }: Call<HistoryOptions>):
   const { out } = session;
   const target = options.prefix === true && key === '' ? '' : keyArgument(key, options);
   let left = options.limit === undefined ? Infinity : parseWhole('--limit', options.limit, 1);
-  if (options.prefix === true) return prefixHistory(session, target, left).catch(explainOldReplica);
+  if (options.prefix === true) return prefixHistory(session, target, left);
   const limit = Math.min(left, PAGE_ITEMS);
   let hasHead = true;
   await explained({ key, hints: keyHints({ session }, 'history', key) }, async () => {
@@ -77,11 +75,6 @@ async function prefixHistory(session: Session, prefix: Key, maxItems: number): P
   if (shown === 0) out.note('The history has no change of this prefix.');
   if (shown === 0 && typeof prefix === 'string') noteWildcard({ session }, 'history', prefix);
   if (oldest > 0) out.note(`Changes up to revision ${oldest} are no longer kept.`);
-}
-
-function explainOldReplica(error: unknown): never {
-  if (!(error instanceof SynodError) || error.code !== 'route_not_found') throw error;
-  throw new CommandError(EXIT.failed, '--prefix needs replicas of a version after 0.5.0');
 }
 
 function summaryRowOf(summary: RevisionSummary, out: Output): readonly string[] {

@@ -1,7 +1,6 @@
 /** `synod import`: checks a whole file, and then writes its keys, several hundred at a time. */
 import { SynodError } from '../../client/client.ts';
 import { numberIn } from '../../client/json.ts';
-import { SHORT_KEY_BYTES } from '../../kv/key.ts';
 import type { Call } from '../command-tree.ts';
 import { msIn } from '../../client/environment.ts';
 import { parseDuration } from '../durations.ts';
@@ -70,29 +69,15 @@ async function check({ input, leased, session }: Job, isDry: boolean): Promise<n
   const progress = new Progress(session.out, { unit: 'keys checked' });
   let count = 0;
   let largest: { readonly bytes: number; readonly key?: ImportedKey } = { bytes: 0 };
-  let longest = largest;
   try {
     for await (const key of file.keys(input.read())) {
       const bytes = Buffer.byteLength(key.put.value, key.put.encoding);
       if (bytes > largest.bytes) largest = { bytes, key };
-      const keyBytes = Buffer.byteLength(key.put.key64, 'base64url');
-      if (keyBytes > longest.bytes) longest = { bytes: keyBytes, key };
       progress.at((count += 1));
     }
-    // A dry run contacts the cluster only if a key or value may be too large for it.
+    // A dry run contacts the cluster only if a value may be too large for it.
     const asks = !session.isCurl && (!isDry || largest.bytes > USUAL_VALUE_BYTES);
-    const most = asks ? await limitOf(session, 'valueBytes') : Infinity;
-    const mayBeLong = !session.isCurl && longest.bytes > SHORT_KEY_BYTES;
-    if (
-      longest.key !== undefined &&
-      mayBeLong &&
-      longest.bytes > (await limitOf(session, 'keyBytes'))
-    ) {
-      const problem = `the key has ${longest.bytes} bytes; at most ${SHORT_KEY_BYTES} are allowed below cluster level 6`;
-      throw refusal(longest.key.place, problem, [
-        'upgrade every replica, then run "synod upgrade finish"',
-      ]);
-    }
+    const most = asks ? await maxValueBytes(session) : Infinity;
     if (largest.key !== undefined && largest.bytes > most) {
       const problem = `the value has ${largest.bytes} bytes; at most ${most} are allowed`;
       throw refusal(largest.key.place, problem, ['remove the key, or raise limits.valueBytes']);
@@ -107,10 +92,11 @@ async function check({ input, leased, session }: Job, isDry: boolean): Promise<n
   return count;
 }
 
-/** Fetches a limit of the cluster, or `Infinity` if the token may not read the limits. */
-export async function limitOf(session: Session, name: 'keyBytes' | 'valueBytes'): Promise<number> {
+/** Fetches `limits.valueBytes`, or `Infinity` if the token may not read the limits. */
+export async function maxValueBytes(session: Session): Promise<number> {
   try {
-    return numberIn(await session.read(({ maintenance }, call) => maintenance.limits(call)), name);
+    const limits = await session.read(({ maintenance }, call) => maintenance.limits(call));
+    return numberIn(limits, 'valueBytes');
   } catch (error) {
     if (error instanceof SynodError && error.status === 403) return Infinity;
     throw error;

@@ -46,7 +46,7 @@ export interface Member extends MemberAddress {
   readonly memory: 'ok' | 'low' | 'full';
   readonly version: string;
   readonly reachable: boolean;
-  /** The length of the member's read lease, or 0 if that is off. Absent before version 0.6.0. */
+  /** The length of the member's read lease, or 0 if that is off. */
   readonly readLeaseMs?: number;
   readonly holdsReadLease?: boolean;
   /** The healthy voter with the highest priority leads. */
@@ -60,14 +60,14 @@ export interface Transfer {
   readonly slot: number;
   readonly records: number;
   readonly bytes: number;
-  /** The snapshot's estimated total size. Needs cluster level 5. */
+  /** The snapshot's estimated total size. */
   readonly expectedBytes?: number;
 }
 
 export interface ClusterStatus {
   readonly clusterId: string | null;
   readonly epoch: number;
-  /** The cluster's feature level. Synod's first release omits this field and `quorums`. */
+  /** The cluster's feature level. */
   readonly level: number;
   readonly quorums: Quorums | null;
   readonly leader: number | null;
@@ -198,7 +198,7 @@ export type LeaderMoved =
   | (ChangeReport & { readonly leader: number; readonly to: number });
 
 export interface StatusOptions extends CallOptions {
-  /** Asks a quorum first, so that the members reflect every finished change. Needs 0.6.0. */
+  /** Asks a quorum first, so that the members reflect every finished change. */
   readonly linearizable?: boolean | undefined;
 }
 

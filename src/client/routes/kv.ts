@@ -80,7 +80,7 @@ export interface RangePage<Entry> extends Page<Entry> {
 export type HistoryJson = ItemJson | { readonly revision: number; readonly deleted: true };
 
 export interface HistoryPage extends Page<HistoryJson> {
-  /** When each item was written, in ISO 8601, if that is known. Absent before version 0.5.0. */
+  /** When each item was written, in ISO 8601, if that is known. */
   readonly times?: readonly (string | null)[];
   /** Who made each revision, if that is known and the caller may see it. */
   readonly authors?: readonly (Author | null)[];
@@ -158,15 +158,12 @@ export interface UndoEntry extends Pick<ItemJson, 'key' | 'key64'> {
   readonly before?: ItemJson | undefined;
 }
 
-/** @deprecated Use `UndoEntry`. */
-export type Reversal = UndoEntry;
-
 export type UndoEvent =
   | UndoEntry
   | {
       readonly event: 'bookmark';
       readonly revision: number;
-      /** Absent if the replica has version 0.5.0, which checks neither leases nor rights. */
+      /** The plan respects leases and the caller's rights. */
       readonly checked?: true;
       /** The revisions that this part of the plan undoes, oldest first. */
       readonly revisions?: readonly RevisionOrigin[];

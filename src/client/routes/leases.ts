@@ -55,7 +55,7 @@ export interface LockJson extends LockAcquired {
 }
 
 export interface ListedLock extends LockJson {
-  /** How many clients wait for the lock, at all replicas. Absent before version 0.6.0. */
+  /** How many clients wait for the lock, at all replicas. */
   readonly waiters?: number;
   /** The value that the holder passed to `elect`, if it is short text that the token may read. */
   readonly holder?: string;

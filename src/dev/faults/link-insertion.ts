@@ -5,7 +5,6 @@
  * overhead.
  */
 import { hasCode } from '../../notices/notice.ts';
-import { reasonIn } from '../../notices/older-replicas.ts';
 import type { PeerAddress, RunningCluster } from '../local-cluster/running-cluster.ts';
 import { sendOnce } from '../processes/replica-requests.ts';
 import { CLUSTER, type ClusterStatus } from '../../client/routes/cluster.ts';
@@ -135,7 +134,7 @@ async function requestMove(leaderUrl: string, { id, ...address }: Move): Promise
     return { status: response.status, text: await response.text() };
   }).catch((error: unknown) => ({ status: undefined, text: String(error) }));
   const { status, text } = response;
-  const isOvertaken = status === 409 && hasCode(reasonIn(JSON.parse(text)), 'change_overtaken');
+  const isOvertaken = status === 409 && hasCode(JSON.parse(text).reasonCode, 'change_overtaken');
   const isDone = status === undefined || status < 300;
   if (isDone || RETRIED_STATUSES.has(status) || isOvertaken) return text;
   throw new Error(`replica ${id} could not be moved: ${status} ${text}`);

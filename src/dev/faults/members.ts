@@ -1,6 +1,5 @@
 /** Distinguishes current cluster members from removed replicas that are still running. */
 import { hasCode } from '../../notices/notice.ts';
-import { reasonsIn } from '../../notices/older-replicas.ts';
 import type { RunningCluster, RunningReplica } from '../local-cluster/running-cluster.ts';
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { clusterStatus } from '../processes/replica-status.ts';
@@ -47,7 +46,7 @@ export function membersAmong(
 /** Whether a replica may have lost Paxos votes, as it reports or, if unreachable, its peers do. */
 export function isSuspect({ role, status }: Member): boolean {
   if (status === undefined) return role === 'suspect';
-  return hasCode(reasonsIn(status), 'suspect');
+  return hasCode(status.reasonCodes, 'suspect');
 }
 
 /** Formats replica ids for a message: `replica 3`, or `replicas 1, 2`. */

@@ -2,7 +2,6 @@
  * Waits until replicas are ready, or fails at once if something keeps one from ever becoming ready.
  */
 import { hasCode } from '../../notices/notice.ts';
-import { reasonsIn } from '../../notices/older-replicas.ts';
 import type { LinkTable } from '../links/fault-table.ts';
 import type { RunningCluster } from '../local-cluster/running-cluster.ts';
 import { poll } from '../processes/wait.ts';
@@ -62,7 +61,7 @@ export function obstacleOf(
     const why = harm.length === 0 ? '' : ` because of this fault: ${harm.join(', ')}`;
     return state === 'waiting' ? `its process keeps ending${why}` : `it is ${state}`;
   }
-  const refusal = reasonsIn(one.status ?? {}).find((reason) =>
+  const refusal = one.status?.reasonCodes?.find((reason) =>
     hasCode(reason, 'refused_until_added', 'refused_until_replaced'),
   );
   if (refusal !== undefined) return refusal.text;

@@ -4,8 +4,7 @@ import { isObject } from '../../client/json.ts';
 import { AUTH } from '../../client/routes/auth.ts';
 import { CLUSTER, type ClusterStatus } from '../../client/routes/cluster.ts';
 import { REASON_CODES } from '../../notices/notice-schema.ts';
-import { hasCode, type Notice } from '../../notices/notice.ts';
-import { reasonsIn } from '../../notices/older-replicas.ts';
+import { hasCode, type Notice, notice } from '../../notices/notice.ts';
 import { askReplica } from './replica-requests.ts';
 import { withinMs } from './wait.ts';
 
@@ -26,7 +25,7 @@ export async function clusterStatus(clientUrl: string): Promise<ClusterStatus | 
  */
 export async function notReadyReasons(clientUrl: string): Promise<readonly Notice[] | undefined> {
   const readiness = await askJson(`${clientUrl}/readyz?verbose`, readinessSchema);
-  return readiness && reasonsIn(readiness);
+  return readiness?.reasonCodes ?? readiness?.reasons.map((detail) => notice('other', { detail }));
 }
 
 export async function isReady(clientUrl: string): Promise<boolean> {

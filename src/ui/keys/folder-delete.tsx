@@ -45,11 +45,8 @@ const TEXT = texts(
   },
 );
 
-/**
- * Error codes for which the dialog suggests using the CLI, such as too many keys for one
- * transaction, or a cluster level that does not support conditions on key ranges.
- */
-const FOR_THE_CLI = new Set(['too_many_keys', 'too_many_scanned', 'disk_full', 'level_too_low']);
+/** Error codes for which the dialog suggests the CLI, which deletes in several steps. */
+const FOR_THE_CLI = new Set(['too_many_keys', 'too_many_scanned', 'disk_full']);
 
 export interface FolderDeleted {
   readonly type: 'folderDeleted';

@@ -22,8 +22,6 @@ const TEXT = texts(
       `Only a part of the revision can be undone: ${keys} will be left alone.`,
     inSteps: (count: number) =>
       `Too large to be atomic: clients see ${count} separate transactions.`,
-    unchecked:
-      'The plan comes from a replica of version 0.5.0. It may change keys that a lease holds, and leaves out keys that you may not read.',
     same: (keys: string) => `Already as before: ${keys}. `,
     didRestore: (keys: string) => `Restored ${keys}. `,
     didDelete: (keys: string) => `Deleted ${keys}. `,
@@ -51,7 +49,6 @@ const TEXT = texts(
     narrowed: '该修订在当前目录之外的变更将保持不变。',
     partial: (keys: string) => `该修订只能部分撤销：将跳过 ${keys}。`,
     inSteps: (count: number) => `数据量过大，无法原子完成：客户端会看到 ${count} 个独立的事务。`,
-    unchecked: '该计划来自 0.5.0 版本的副本，可能会修改租约持有的键，且不包含你无权读取的键。',
     same: (keys: string) => `${keys}已是原来的状态。`,
     didRestore: (keys: string) => `已恢复 ${keys}。`,
     didDelete: (keys: string) => `已删除 ${keys}。`,
@@ -82,7 +79,6 @@ export function UndoPlan({ plan }: { readonly plan: Tally }): JSX.Element {
     outside > 0 && text.outside(keysText(outside)),
     undo.isNarrowed && text.narrowed,
     transactions > 1 && text.inSteps(transactions),
-    !plan.isChecked && text.unchecked,
   ].filter((one) => one !== false);
   return (
     <>

@@ -46,7 +46,6 @@ export class Tally {
   outside = 0;
   transactions = 0;
   /** False if the replica was too old to check leases and rights. */
-  isChecked = true;
   /** Who made the revision, and its note. */
   origin: Authorship = {};
   /** The error that stopped the undo. */
@@ -107,10 +106,7 @@ export async function runUndo(
 
 function batchesFor(tally: Tally, signal?: AbortSignal): AsyncIterable<readonly Step[]> {
   const options = { prefix: prefixOf(tally.undo), signal };
-  const steps = undoSteps(send, tally.undo.revision, options, {
-    onRevision: (origin) => (tally.origin = origin),
-    onUnchecked: () => (tally.isChecked = false),
-  });
+  const steps = undoSteps(send, tally.undo.revision, options, (origin) => (tally.origin = origin));
   return batchesOf(steps, tally.count);
 }
 

@@ -7,7 +7,6 @@ import { connect, SynodError } from '../../client/client.ts';
 import { durationMs } from '../../client/item.ts';
 import { isObject } from '../../client/json.ts';
 import { hasCode, isNotice } from '../../notices/notice.ts';
-import { noticeOfText } from '../../notices/older-replicas.ts';
 import { recall, remember } from '../app/memory.ts';
 import { REPLICA_URL } from './replica-url.ts';
 import { isAllowed, type Right, type Rule, ruleOf } from './rules.ts';
@@ -145,7 +144,7 @@ async function askForRights(text: string): Promise<Rights | Rejection> {
 
 /** Reads the reason from the body of a 401, which may also come from a proxy. */
 export function rejectionIn(body: unknown): Rejection {
-  const { detail, reasonCode } = isObject(body) ? body : {};
-  const reason = isNotice(reasonCode) ? reasonCode : noticeOfText(String(detail));
+  const { reasonCode } = isObject(body) ? body : {};
+  const reason = isNotice(reasonCode) ? reasonCode : undefined;
   return hasCode(reason, 'token_expired', 'old_secret_expired') ? 'expired' : 'unknown';
 }

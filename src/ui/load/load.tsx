@@ -25,7 +25,6 @@ const TEXT = texts(
     refusal: 'A refusal is any error except “not found”, a failed condition and a held lock.',
     off: 'Access control is off, so the cluster cannot tell its clients apart.',
     noAnswer: (id: number) => `Replica ${id} does not answer, so its load is not included.`,
-    oldVersion: (id: number) => `Replica ${id} runs an older version, so its load is not included.`,
     none: 'There have been no requests yet.',
     refused: (share: string) => `${share} refused`,
     caller: 'Token or user',
@@ -52,7 +51,6 @@ const TEXT = texts(
     refusal: '除“不存在”“条件不满足”和“锁被占用”之外的错误，均计入拒绝数。',
     off: '访问控制未启用，集群无法区分各个客户端。',
     noAnswer: (id) => `副本 ${id} 无响应，其负载未计入。`,
-    oldVersion: (id) => `副本 ${id} 的版本较旧，其负载未计入。`,
     none: '暂无请求。',
     refused: (share) => `${share} 被拒绝`,
     caller: '令牌或用户',
@@ -110,9 +108,9 @@ function Callers({ period, sort }: Choice): JSX.Element {
       </nav>
       <p>{text.about[period]}</p>
       <ReadingState of={load} />
-      {load.value?.missing.map(({ id, reason }) => (
+      {load.value?.missing.map(({ id }) => (
         <Notice key={id} tone="warn">
-          {text[reason](id)}
+          {text.noAnswer(id)}
         </Notice>
       ))}
       {load.value && <LoadTable callers={load.value.callers} period={period} sort={sort} />}

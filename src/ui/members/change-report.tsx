@@ -1,7 +1,6 @@
 /** The response to a dry run: the voters and quorums before and after a change. */
 import type { JSX } from 'preact';
 import type { ChangeReport, QuorumReport } from '../../client/routes/cluster.ts';
-import { warningsIn } from '../../notices/older-replicas.ts';
 import { texts } from '../app/language.ts';
 import { noticeSentence } from '../kit/explain.ts';
 
@@ -61,7 +60,7 @@ export function DryRunReport({ report }: { readonly report: ChangeReport }): JSX
           ))}
         </tbody>
       </table>
-      {warningsIn(report).map((warning) => (
+      {report.warningCodes?.map((warning) => (
         <p key={warning.text} class="notice warn">
           {noticeSentence(warning)}
         </p>

@@ -2,7 +2,6 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { hasCode } from '../../notices/notice.ts';
-import { warningsIn } from '../../notices/older-replicas.ts';
 import { texts } from '../app/language.ts';
 import { Outcome } from '../app/outcome.tsx';
 import { route, replaceRoute } from '../app/route.ts';
@@ -84,7 +83,7 @@ function Membership({ status }: { readonly status: ClusterStatus }): JSX.Element
         <div class="row buttons">
           <ChangeButton type="add" replica={0} look="primary" />
           <ChangeButton type="quorums" replica={0} />
-          {hasCode(warningsIn(status), 'upgrade_ready', 'upgrade_blocked') && (
+          {hasCode(status.warningCodes, 'upgrade_ready', 'upgrade_blocked') && (
             <ChangeButton type="level" replica={0} />
           )}
         </div>

@@ -3,7 +3,6 @@ import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import type { MemberReport } from '../../client/routes/cluster.ts';
 import type { Notice } from '../../notices/notice.ts';
-import { reasonIn } from '../../notices/older-replicas.ts';
 import { texts } from '../app/language.ts';
 import { momentText } from '../kit/clock.ts';
 import { type Happening, happeningsOf } from './happenings.ts';
@@ -156,7 +155,7 @@ export function EventList({
 }
 
 function Row({ happening }: { readonly happening: Happening }): JSX.Element {
-  const { at, atMs, ballot, by, epoch, event, member, reason, state = '' } = happening;
+  const { at, atMs, ballot, by, epoch, event, member, reasonCode, state = '' } = happening;
   const text = TEXT.value;
   const facts = {
     own: `${by[0]}`,
@@ -172,7 +171,7 @@ function Row({ happening }: { readonly happening: Happening }): JSX.Element {
       <span>
         {/* Fall back to the raw name for unknown event types from newer replicas. */}
         {text.events[event]?.(facts) ?? `${event} (${facts.own})`}{' '}
-        {reason !== undefined && <small>{text.reason(reasonIn(happening))}</small>}{' '}
+        {reasonCode !== undefined && <small>{text.reason(reasonCode)}</small>}{' '}
         {WITH_WITNESS.has(event) && <small>{text.seenBy(by)}</small>}
       </span>
     </li>

@@ -2,7 +2,6 @@
 import type { Unready } from '../../client/member-readiness.ts';
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { hasCode, type Notice } from '../../notices/notice.ts';
-import { reasonsIn, warningsIn } from '../../notices/older-replicas.ts';
 
 export type Problem =
   | { readonly type: 'silent'; readonly replica: number; readonly host: string }
@@ -19,18 +18,18 @@ export function problemsOf(
   unready: Unready = new Map(),
 ): readonly Problem[] {
   return [
-    ...reasonsIn(status).map((reason) => ({ type: 'notReady', reason }) as const),
+    ...(status.reasonCodes ?? []).map((reason) => ({ type: 'notReady', reason }) as const),
     ...status.members.flatMap(({ disk, id, reachable, peerUrl, role }): readonly Problem[] => {
       if (!reachable) return [{ type: 'silent', replica: id, host: hostOf(peerUrl) }];
       const problems: Problem[] = [];
       const told = id === status.replica ? undefined : unready.get(id);
       if (role === 'suspect') problems.push({ type: 'suspect', replica: id });
       else if (told !== undefined)
-        problems.push({ type: 'peerNotReady', replica: id, reasons: reasonsIn(told) });
+        problems.push({ type: 'peerNotReady', replica: id, reasons: told.reasonCodes ?? [] });
       if (disk === 'low' || disk === 'full') problems.push({ type: disk, replica: id });
       return problems;
     }),
-    ...warningsIn(status)
+    ...(status.warningCodes ?? [])
       .filter((warning) => !hasCode(warning, ...TOLD_BY_MEMBERS))
       .map((warning) => ({ type: 'warning', warning }) as const),
   ];

@@ -14,7 +14,6 @@ const TEXT = texts(
   {
     name: (id: number) => `Replica ${id}`,
     since: (time: string, duration: string) => `Silent since ${time}, for ${duration}.`,
-    oldVersion: 'Its version is too old to report figures.',
     noAnswer: 'It did not report its figures in time.',
     own: 'serves this web UI',
     open: 'Open its web UI',
@@ -38,7 +37,6 @@ const TEXT = texts(
   {
     name: (id: number) => `副本 ${id}`,
     since: (time: string, duration: string) => `${time} 起无响应，已持续 ${duration}。`,
-    oldVersion: '该副本版本较旧，不支持上报指标。',
     noAnswer: '获取该副本的指标超时。',
     own: '当前连接的副本',
     open: '打开其 Web UI',
@@ -97,7 +95,7 @@ export function ReplicaCard(props: CardProps): JSX.Element {
       <PriorityBadge member={member} />
       {catchUp !== undefined && <CatchUpProgress catchUp={catchUp} />}
       {!reachable && silentSinceMs !== undefined && <Silence sinceMs={silentSinceMs} />}
-      {reachable && told?.missing !== undefined && <p class="fine">{text[told.missing]}</p>}
+      {reachable && told?.missing !== undefined && <p class="fine">{text.noAnswer}</p>}
       <p class="fine dim">{details.filter((one) => one !== undefined).join(' · ')}</p>
     </li>
   );

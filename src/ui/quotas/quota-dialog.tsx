@@ -1,7 +1,6 @@
 /** A dialog that explains and confirms setting, changing or deleting a quota. */
 import { type Signal, useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { SynodError } from '../../client/errors.ts';
 import type { Key } from '../../client/names.ts';
 import type { Call } from '../../client/routes/call.ts';
 import {
@@ -24,8 +23,7 @@ import { texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
 import { useAction } from '../kit/action.ts';
 import { ChangeForm } from '../kit/change-form.tsx';
-import { client, send } from '../kit/connection.ts';
-import { byteString } from '../keys/key-name.ts';
+import { send } from '../kit/connection.ts';
 import { prefixOf, quotaName } from './quota-name.ts';
 import { sizeFields } from './usage.ts';
 
@@ -94,7 +92,7 @@ interface QuotaDialogProps {
   readonly change: QuotaChange;
   /** The quotas that exist. A new one must not replace their limits unseen. */
   readonly quotas: readonly Quota[];
-  readonly onDone: (prefix: Key, wasAtomic: boolean) => void;
+  readonly onDone: (prefix: Key) => void;
   readonly onClose: () => void;
 }
 
@@ -122,15 +120,7 @@ export function QuotaDialog({ change, onClose, onDone, quotas }: QuotaDialogProp
   const request = type === 'delete' ? QUOTAS.delete(prefix) : limits && QUOTAS.set(prefix, limits);
 
   async function submit(call: Call<QuotaChanged>): Promise<void> {
-    try {
-      onDone(prefixOf(await send(call)), true);
-    } catch (error) {
-      // Below cluster level 7, both limits are required.
-      const needsBoth = error instanceof SynodError && error.code === 'level_too_low';
-      if (!needsBoth || type === 'delete') throw error;
-      await send(QUOTAS.set(prefix, { ...(await presentLimits(prefix)), ...limits }));
-      onDone(prefix, false);
-    }
+    onDone(prefixOf(await send(call)));
   }
 
   return (
@@ -180,12 +170,6 @@ function touched({ maxBytes, maxKeys }: QuotaLimits, before?: Quota): Partial<Qu
   const keepsBytes = maxBytes === (before?.maxBytes ?? null);
   if (keepsKeys === keepsBytes) return { maxKeys, maxBytes };
   return keepsKeys ? { maxBytes } : { maxKeys };
-}
-
-async function presentLimits(prefix: Key): Promise<QuotaLimits> {
-  const { quotas } = await client.quotas.list();
-  const quota = quotas.find((one) => byteString(prefixOf(one)) === byteString(prefix));
-  return { maxKeys: quota?.maxKeys ?? null, maxBytes: quota?.maxBytes ?? null };
 }
 
 interface PrefixFieldsProps {

@@ -37,8 +37,6 @@ const TEXT = texts(
     create: 'New quota',
     edit: 'Edit',
     delete: 'Delete',
-    notAtomic:
-      ' Below cluster level 7, the other limit is read and written back, which undoes a change of it at the same moment.',
     done: {
       create: (name: string) => `The quota on ${name} was set.`,
       edit: (name: string) => `The quota on ${name} was changed.`,
@@ -60,7 +58,6 @@ const TEXT = texts(
     create: '新建配额',
     edit: '编辑',
     delete: '删除',
-    notAtomic: '集群级别低于 7 时，另一项上限会先读取再写回，因此他人同时对它所做的修改会被覆盖。',
     done: {
       create: (name) => `已为${name}设置配额。`,
       edit: (name) => `已更新${name}的配额。`,
@@ -80,7 +77,6 @@ type OnChange = ((change: QuotaChange) => void) | undefined;
 interface Done {
   readonly type: QuotaChange['type'];
   readonly prefix: Key;
-  readonly wasAtomic: boolean;
 }
 
 export function Quotas(): JSX.Element {
@@ -112,9 +108,8 @@ function QuotaList(): JSX.Element {
   return (
     <>
       {done.value !== undefined && (
-        <Outcome key={done.value} tone={done.value.wasAtomic ? 'good' : 'warn'}>
+        <Outcome key={done.value} tone="good">
           {text.done[done.value.type](quotaName(done.value.prefix))}
-          {!done.value.wasAtomic && text.notAtomic}
         </Outcome>
       )}
       <p>{text.about}</p>
@@ -140,9 +135,9 @@ function QuotaList(): JSX.Element {
           change={change}
           quotas={quotas}
           onClose={close}
-          onDone={(prefix, wasAtomic) => {
+          onDone={(prefix) => {
             close();
-            done.value = { type: change.type, prefix, wasAtomic };
+            done.value = { type: change.type, prefix };
           }}
         />
       )}

@@ -3,8 +3,6 @@
  * documented in docs/internals/histories.md, and torture-test events in
  * docs/learn/recorded-runs.md.
  */
-import { hasCode } from '../../notices/notice.ts';
-import { noticeOfText, reportTopic } from '../../notices/older-replicas.ts';
 import {
   type Fields,
   fieldsIn,
@@ -300,7 +298,12 @@ export class StepBuilder {
  * leader or steps down.
  */
 function followerTopic(why: string): string {
-  const cause = noticeOfText(why);
-  if (hasCode(cause, 'epoch_began')) return 'follower';
-  return hasCode(cause, 'leader_heard') ? 'follows' : 'leaderless';
+  if (/^epoch \d+ begins$/.test(why)) return 'follower';
+  return why === 'heard a leader' ? 'follows' : 'leaderless';
+}
+
+/** What a `report` event is about. The format of a run has only its text. */
+function reportTopic(text: string): string {
+  if (text === 'has stored the genesis') return 'founded';
+  return text.startsWith('has caught up') ? 'caughtUp' : 'report';
 }

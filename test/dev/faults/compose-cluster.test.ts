@@ -6,6 +6,7 @@ import path from 'node:path';
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { freePorts } from '../../../src/dev/processes/ports.ts';
 import { CHECKOUT } from '../../../src/dev/called-as.ts';
+import { notice } from '../../../src/notices/notice.ts';
 import { heal } from '../../../src/dev/faults/heal.ts';
 import { causeLinkFault } from '../../../src/dev/faults/link-faults.ts';
 import { insertLinks } from '../../../src/dev/faults/link-insertion.ts';
@@ -40,7 +41,7 @@ function answer(id: number, ports: readonly number[]) {
     request.on('end', () => {
       if (request.method === 'PUT' && isOvertaken) {
         isOvertaken = false;
-        response.writeHead(409).end('{"detail":"not the next epoch"}');
+        response.writeHead(409).end(JSON.stringify({ reasonCode: notice('change_overtaken') }));
         return;
       }
       if (request.method === 'PUT') {

@@ -2,7 +2,6 @@ import { expect, test } from 'vitest';
 import { Traffic } from '../../../src/monitoring/metrics/traffic.ts';
 import { NO_SOURCES } from '../../../src/monitoring/reports/cluster-reports.ts';
 import { unreadyMembers } from '../../../src/client/member-readiness.ts';
-import type { ReplicaReport } from '../../../src/client/routes/cluster.ts';
 import { healthOf } from '../../../src/ui/kit/health.ts';
 import { memberWith, statusWith } from './status.ts';
 
@@ -47,26 +46,23 @@ test('the quorums of the cluster decide, where they are not majorities', () => {
   expect(health).toMatchObject({ spare: -1, state: 'worse' });
 });
 
-test.each<Partial<ReplicaReport>>([
-  { reasons: ['the disk has not answered for several seconds'] },
-  { catchingUp: true },
-  { transfers: [{ direction: 'from', peer: 1, slot: 9, records: 10, bytes: 100 }] },
-])('a replica that reports %j is named, and no other may fail', (told) => {
+test('a replica that reports a reason is named, and no other may fail', () => {
   const report = {
     ...NO_SOURCES.figures(),
     events: [],
     uptimeMs: 0,
     traffic: new Traffic(0).report(0),
-    ...told,
+    reasons: ['the disk has not answered for several seconds'],
   };
   const status = statusWith();
   const unready = unreadyMembers(status, [{ id: 3, report }]);
   expect(healthOf(status, null, unready)).toMatchObject({ unready: [3], spare: 0, state: 'worse' });
 });
 
-test('a voter that is heard but does not answer is not relied on, unlike an old version', () => {
+test('a voter that is heard but does not answer is not relied on', () => {
   const status = statusWith();
-  const spareWith = (missing: 'noAnswer' | 'oldVersion'): number =>
-    healthOf(status, null, unreadyMembers(status, [{ id: 3, report: null, missing }])).spare;
-  expect([spareWith('noAnswer'), spareWith('oldVersion')]).toEqual([0, 1]);
+  const unready = unreadyMembers(status, [{ id: 3, report: null, missing: 'noAnswer' }]);
+  expect([healthOf(status, null, new Map()).spare, healthOf(status, null, unready).spare]).toEqual([
+    1, 0,
+  ]);
 });

@@ -17,7 +17,7 @@ export function memberWith(id: number, change: Partial<Member> = {}): Member {
     stateHash: null,
     disk: 'ok',
     memory: 'ok',
-    version: '0.4.0',
+    version: '0.8.0',
     reachable: true,
     ...change,
   };
@@ -27,7 +27,7 @@ export function statusWith(change: Partial<ClusterStatus> = {}): ClusterStatus {
   return {
     clusterId: 'c',
     epoch: 1,
-    level: 4,
+    level: 8,
     quorums: { phase1: 2, phase2: 2 },
     leader: 1,
     leaderUrl: 'http://10.0.0.1:7600',

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { notice, warningFields } from '../../../src/notices/notice.ts';
+import { warningFields } from '../../../src/notices/notice.ts';
 import { problemsOf } from '../../../src/ui/overview/problems.ts';
 import { missingVotersWarning } from '../../../src/replica/peers/missing-voters.ts';
 import { diskWarning } from '../../../src/replica/capacity/disk-pressure.ts';
@@ -37,13 +37,5 @@ test('what the members tell is not told again by a warning of the server', () =>
     { type: 'low', replica: 1 },
     { type: 'suspect', replica: 2 },
     { type: 'silent', replica: 3, host: '10.0.0.3' },
-  ]);
-});
-
-test('what a replica without codes says is shown too', () => {
-  const text = 'replica 3 at http://10.0.0.3:7601 has another secret';
-  expect(problemsOf(statusWith({ reasons: ['no leader is known'], warnings: [text] }))).toEqual([
-    { type: 'notReady', reason: notice('no_leader') },
-    { type: 'warning', warning: notice('other', { detail: text }) },
   ]);
 });

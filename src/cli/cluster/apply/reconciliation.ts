@@ -7,7 +7,6 @@ import { pause } from '../../../client/cutoff.ts';
 import { SynodError } from '../../../client/errors.ts';
 import type { ClusterStatus } from '../../../client/routes/cluster.ts';
 import { hasCode, type Notice, notice, warningFields } from '../../../notices/notice.ts';
-import { reasonIn, warningsIn } from '../../../notices/older-replicas.ts';
 import { CommandError, EXIT } from '../../../process/exit-status.ts';
 import { roundedDuration } from '../../durations.ts';
 import type { DeclaredMember } from './declared-members.ts';
@@ -155,11 +154,6 @@ class Reconciliation {
       this.#latest = view;
       return view;
     } catch (error) {
-      if (error instanceof SynodError && error.problem['parameter'] === 'linearizable') {
-        throw new CommandError(EXIT.failed, 'declaring members needs replicas of 0.6.0 or later', [
-          'upgrade them, or use "synod members add" and "synod members remove"',
-        ]);
-      }
       if (isTemporary(error)) this.#failOver();
       throw error;
     }
@@ -200,11 +194,11 @@ class Reconciliation {
     const id = step.type === 'add' || memberIn(view, step.id) ? step.id : view.replica;
     try {
       const report = await sendStep(this.#cluster, { ...step, id }, { dryRun: true });
-      return warningsIn(report).filter((warning) => hasCode(warning, ...SILENT));
+      return (report.warningCodes ?? []).filter((warning) => hasCode(warning, ...SILENT));
     } catch (error) {
       if (!(error instanceof SynodError) || error.code !== 'membership_refused') throw error;
-      const reason = reasonIn(error);
-      if (hasCode(reason, ...SILENT)) return [reason];
+      const reason = error.reasonCode;
+      if (reason !== undefined && hasCode(reason, ...SILENT)) return [reason];
       await this.#expectUnchanged(view);
       throw new CommandError(EXIT.failed, `cannot ${describeStep(step)}: ${error.detail}`, [
         'check that the list is meant for this cluster:  synod members',
@@ -253,7 +247,7 @@ class Reconciliation {
       this.#finish(step);
       // A transfer can only warn of the priority of the member that leaves next.
       if (step.type === 'lead') return;
-      for (const warning of warningsIn(report))
+      for (const warning of report.warningCodes ?? [])
         if (isLast || !hasCode(warning, ...FRAGILE)) this.#warn(warning);
     } catch (error) {
       const isUnknown = error instanceof SynodError && error.outcome !== 'not_applied';

@@ -5,7 +5,6 @@
  */
 import type { RevisionSummary } from '../../../client/routes/kv.ts';
 import { MAX_RAISED_REVISION } from '../../../kv/revisions.ts';
-import { RAISED_REVISIONS } from '../../../levels/gates.ts';
 import { codeOf, type Session } from '../../session.ts';
 import type { CopyOptions } from './copy-options.ts';
 import { isMarkOf } from './origin-mark.ts';
@@ -20,13 +19,9 @@ export async function planRaise(
   if (last === undefined || options.keepRevision === true) return undefined;
   // A watch resumes at `last + 1`, which a compaction to that revision would still serve.
   const target = last + 2;
-  const { level, revision } = await session.read(({ cluster }, call) => cluster.status(call));
-  // The first version reports no level, and has no tokens.
-  const own =
-    level >= RAISED_REVISIONS ? await session.read(({ auth }, call) => auth.self(call)) : undefined;
-  const { enabled = false, rules = [] } = own ?? {};
+  const { revision } = await session.read(({ cluster }, call) => cluster.status(call));
+  const { enabled, rules } = await session.read(({ auth }, call) => auth.self(call));
   const obstacle =
-    (own === undefined && 'the upgrade is unfinished: run "synod upgrade finish"') ||
     (enabled &&
       !rules.some(({ allow, cluster }) => cluster && allow === 'write') &&
       'this token lacks "write" on the cluster') ||

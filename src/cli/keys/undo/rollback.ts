@@ -111,7 +111,7 @@ async function findAuthors(
       if ((pagesLeft -= 1) === 0) return;
     }
   } catch (error) {
-    // The plan is right without its authors, and replicas of version 0.5.0 lack this route.
+    // The plan is right without its authors.
     if (!(error instanceof SynodError)) throw error;
     undone.isCut = true;
   }
@@ -126,7 +126,7 @@ async function expectOwnChanges(session: Session, prefix: Key, since: number): P
   const { revision: to } = await read(KV.moment());
   if (to === since) return to;
   for await (const event of await read(KV.undoPlan(since + 1, { to, prefix }))) {
-    if (event.event === 'bookmark' && event.checked) return to;
+    if (event.event === 'bookmark') return to;
   }
   throw beyondRights(prefix);
 }

@@ -1,5 +1,4 @@
 /** What `synod undo` and `synod rollback` share: show the plan, ask, write, and report. */
-import type { OptionalNote } from '../../../client/authorship.ts';
 import { SynodError } from '../../../client/client.ts';
 import {
   batchesOf,
@@ -15,7 +14,6 @@ import { MAX_NOTE_BYTES } from '../../../kv/authorship.ts';
 import { CommandError, EXIT, UsageError } from '../../../process/exit-status.ts';
 import { amount, keyCount, Progress } from '../../progress.ts';
 import { failureOf, type Session } from '../../session.ts';
-import { NOTE_DROPPED } from '../authorship-text.ts';
 import { shownKey } from '../key-argument.ts';
 import { SavedPlan } from './saved-plan.ts';
 import type { UndoneRevisions } from './undone-revisions.ts';
@@ -60,8 +58,6 @@ export function readerOf(session: Session): Send {
       .read((client, { signal }) => client.send({ ...call, signal }))
       .catch((error: unknown) => {
         if (!(error instanceof SynodError)) throw error;
-        if (error.code === 'route_not_found')
-          throw new CommandError(EXIT.failed, 'this needs replicas of version 0.5.0 or later');
         if (error.code === 'ambiguous_time') {
           throw new CommandError(EXIT.failed, `nothing was changed: ${error.detail}`, [
             'to find the revision:  synod history --prefix PREFIX',
@@ -111,7 +107,6 @@ export async function runUndo(
     if (!dryRun && batchCount > 0) await session.confirm(question, options);
     const kept = reversalNote(note, skippedIn(counts), reason);
     const revisions = dryRun ? [] : await write(session, plan, counts, kept);
-    if (kept.isDropped && reason !== undefined) out.note(NOTE_DROPPED);
     if (batchCount === 1 && revisions.length > 1)
       out.note(`This was too large to be atomic: it took ${revisions.length} transactions.`);
     const atomic = Math.max(batchCount, revisions.length) <= 1;
@@ -174,7 +169,7 @@ async function write(
   session: Session,
   plan: SavedPlan,
   counts: Counts,
-  note: OptionalNote,
+  note: string,
 ): Promise<readonly number[]> {
   const progress = new Progress(session.out, {
     unit: 'keys',

@@ -14,9 +14,6 @@ export interface UndoOptions extends UndoRunOptions {
   readonly end?: string;
 }
 
-const UNCHECKED =
-  'Warning: this replica has version 0.5.0. Its plan may change keys that a lease holds, and leaves out keys that you may not read.';
-
 export async function undo({
   args: [text = ''],
   options,
@@ -38,9 +35,6 @@ export async function undo({
   const title = `Undoing ${to > from ? `revision ${from} to ` : ''}${momentText(moment)}`;
   const scope = { to, deletes, overwriteLeased, prefix, start, end };
   const undone = new UndoneRevisions();
-  const steps = undoSteps(read, from, scope, {
-    onRevision: undone.add,
-    onUnchecked: () => session.out.note(UNCHECKED),
-  });
+  const steps = undoSteps(read, from, scope, undone.add);
   return runUndo(session, options, { title, steps, undone, note: undoNote(from, scope) });
 }
