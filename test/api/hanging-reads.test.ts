@@ -28,7 +28,7 @@ function hangReads() {
 }
 
 async function coldReplica() {
-  const port = await servePort({ limits: LIMITS, plan: { keepsOldState: false } });
+  const port = await servePort({ limits: LIMITS });
   const replica = port.cluster.host(port.id);
   const http = await startHttp(LIMITS, { replica });
   onTestFinished(() => http.server.close());

@@ -82,11 +82,3 @@ test('an alarm names the member whose disk is full', async () => {
   cluster.replica(id).diskSpace.fill(Infinity);
   expect((await ask('Alarm', {})).alarms).toMatchObject([{ memberID: id, alarm: 1 }]);
 });
-
-test('below level 3, the port says what to do', async () => {
-  const { ask, url } = await servePort({ version: '0.2.0' });
-  await expect(ask('Range', { key: bytes('a') })).rejects.toThrow(
-    /^14 .*POST \/v1\/cluster\/level/,
-  );
-  expect((await fetch(`${url}/health`)).status).toBe(503);
-});

@@ -7,8 +7,8 @@ import type { MemberEtcdUrl } from '../../src/transport/messages/probe-messages.
 import { CalmWorld } from '../replica/calm-world.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
-function urlsAtReplica1(version?: string, file?: UrlFile) {
-  const cluster = new CalmWorld(3, {}, 0, version).start();
+function urlsAtReplica1(file?: UrlFile) {
+  const cluster = new CalmWorld().start();
   cluster.runMs(2000);
   const asked: number[] = [];
   const told = new Map<number, string | null>([
@@ -55,20 +55,14 @@ test('a peer is asked once, and again after it has connected anew', async () => 
   expect(listed()[1]).toEqual(['http://moved']);
 });
 
-test('no peer is asked while one may have an older version', async () => {
-  const { asked, urls } = urlsAtReplica1('0.2.0');
-  await urls.refresh();
-  expect(asked).toEqual([]);
-});
-
 test('a dead member keeps its URL across a restart of the replica that is asked', async () => {
   const path = join(temporaryFolder(), 'urls');
   const file = new UrlFile(path, expect.unreachable);
-  const before = urlsAtReplica1(undefined, file);
+  const before = urlsAtReplica1(file);
   before.told.set(3, 'http://three');
   await before.urls.refresh();
   await file.settle();
-  const { kill, listed, urls } = urlsAtReplica1(undefined, new UrlFile(path, expect.unreachable));
+  const { kill, listed, urls } = urlsAtReplica1(new UrlFile(path, expect.unreachable));
   kill(3);
   await urls.refresh();
   expect(listed()[2]).toEqual(['http://three']);

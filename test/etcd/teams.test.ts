@@ -100,8 +100,3 @@ test('a user has both rates, which other changes neither drop nor refill', async
   time.ms += 5000;
   await ask('Put', { key }, MAIL);
 });
-
-test('a cluster at level 6 refuses the rule', async () => {
-  const { createToken } = await servePort({ isGuarded: true, version: '0.6.0' });
-  expect(await createToken({ name: 'mail', rules })).toMatchObject({ reason: 'levelTooLow' });
-});

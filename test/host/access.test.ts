@@ -17,9 +17,9 @@ const CREATE: TokenCreate = {
 };
 
 /** Only the first `without` replicas have no admin token. */
-function guardedWorld(without = 0, version?: string): CalmWorld {
+function guardedWorld(without = 0): CalmWorld {
   const special = { tokensEveryMs: 1, withoutAdminToken: without };
-  return new CalmWorld(3, {}, 0, version, special).start();
+  return new CalmWorld(3, {}, 0, undefined, special).start();
 }
 
 function send(world: CalmWorld, at: number, operation: Operation, by?: Sender) {
@@ -94,16 +94,6 @@ describe('access control', () => {
       expect.stringContaining('an admin has turned access control off'),
     ]);
     expect(outcomeOf(world, 1, put('a'))).toBe('put');
-  });
-
-  test('waits until the upgrade of the cluster is finished', () => {
-    const world = guardedWorld(0, '0.1.0');
-    world.runMs(1_000);
-    expect(outcomeOf(world, 1, CREATE, ADMIN)).toBe('levelTooLow');
-    // The old replicas could not read a command with a sender.
-    expect(outcomeOf(world, world.followers[0] ?? 0, put('a'), ADMIN)).toBe('put');
-    expect(world.host(1).replica?.access.isOn).toBeUndefined();
-    expect(allAre(world, true)).toBe(true);
   });
 });
 
@@ -195,18 +185,6 @@ describe('a token with a TTL', () => {
     expect(outcomeOf(world, 1, put('a'), token)).toBe('put');
     world.runMs(10_000);
     expect(outcomeOf(world, 1, put('a'), token)).toBe('forbidden');
-  });
-
-  test('needs cluster level 6, as does an overlap', () => {
-    const world = guardedWorld(0, '0.5.0');
-    const renewal = { type: 'tokenRenew', name: 'web', hash: HASH } as const;
-    const operations = [{ ...CREATE, ttlMs: 1 }, CREATE, { ...renewal, overlapMs: 1 }, renewal];
-    expect(operations.map((operation) => outcomeOf(world, 1, operation, ADMIN))).toEqual([
-      'levelTooLow',
-      'accessChanged',
-      'levelTooLow',
-      'accessChanged',
-    ]);
   });
 });
 

@@ -2,18 +2,16 @@
 import { expect, test } from 'vitest';
 import type { BackupOutcome } from '../../src/replica/state/backup.ts';
 import { CalmWorld, Pending, put } from '../replica/calm-world.ts';
-import { NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
-import { NEW_VERSION } from '../harness/simulator/replica/simulated-replica.ts';
 
-function start(version?: string): CalmWorld {
-  const world = new CalmWorld(3, { flushMs: 30_000 }, 1, version).start();
+function start(): CalmWorld {
+  const world = new CalmWorld(3, { flushMs: 30_000 }, 1).start();
   world.runMs(500);
   for (let at = 0; at < 20; at += 1) world.answered(world.write(1, put('key', 'x'.repeat(2_000))));
   return world;
 }
 
-test.each([undefined, '0.3.0'])('a backup begins at once (version %s)', (version) => {
-  const world = start(version);
+test('a backup begins at once', () => {
+  const world = start();
   for (const id of [1, 2, 3, 1]) {
     world.answered(world.write(id, put('key')));
     const outcome = new Pending<BackupOutcome>();
@@ -48,20 +46,6 @@ test('a defragmentation ends', () => {
   const outcome = new Pending<string>();
   world.host(1).replica?.store.reclaimer?.defragment((one) => outcome.settle(one));
   expect(world.answered(outcome)).toEqual(['done']);
-});
-
-test('a migration ends', () => {
-  const world = start('0.3.0');
-  for (const replica of world.replicas.slice(0, 3)) {
-    replica.crash();
-    replica.version = NEW_VERSION;
-    replica.start();
-  }
-  world.untilReady([1, 2, 3]);
-  world.runMs(500);
-  expect(world.order({ type: 'level', level: NEWEST_LEVEL }).type).toBe('changed');
-  world.runMs(5_000);
-  expect(world.host(1).status().warnings).toEqual([]);
 });
 
 test('a flush that nobody waits for keeps to the interval', () => {

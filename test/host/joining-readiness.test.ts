@@ -1,6 +1,7 @@
 /** An operator takes the next replica away once this one is ready, so it must have its vote then. */
 import { expect, test } from 'vitest';
 import { GrpcGate } from '../../src/etcd/listener/grpc-gate.ts';
+import { RELEASED_VERSION } from '../harness/simulator/replica/released-shapes.ts';
 import { CalmWorld, put } from '../replica/calm-world.ts';
 
 test('volumes can be replaced in turn, each as soon as the replica before is ready', () => {
@@ -16,8 +17,7 @@ test('volumes can be replaced in turn, each as soon as the replica before is rea
 });
 
 test.each([
-  ['joining', '0.1.0', 'voter'],
-  ['joining', '0.6.0', 'voter'],
+  ['joining', RELEASED_VERSION, 'voter'],
   ['joining', undefined, 'voter'],
   ['nonVoting', undefined, 'nonVoting'],
 ] as const)(

@@ -5,7 +5,6 @@ import { NOTICE_CODES } from '../../src/levels/gates.ts';
 import { parseSuspicion, suspicionText } from '../../src/storage/directory/directory-files.ts';
 import type { MembershipOutcome, RequestedChange } from '../../src/transport/membership-request.ts';
 import { MEMBERSHIP } from '../../src/transport/messages/membership-messages.ts';
-import { unknownIn } from '../harness/simulator/replica/released-shapes.ts';
 import { CalmWorld, Pending } from '../replica/calm-world.ts';
 
 const stranger = notice('stranger', { replica: 4 });
@@ -95,5 +94,4 @@ test.each([
   ],
 ] as const)('the leader answers $type with codes only from level 7', (order, coded) => {
   expect(relayed(order)).toMatchObject(coded);
-  expect(unknownIn('answer', relayed(order, '0.6.0'), '0.6.0')).toBeUndefined();
 });

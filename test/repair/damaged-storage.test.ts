@@ -1,7 +1,6 @@
 /** What a replica does when its state or its log on the disk is damaged, or its state is wrong. */
 import { describe, expect, test, vi } from 'vitest';
-import { META_KEY } from '../../src/storage/state/state-meta.ts';
-import { OLD_STATE } from '../harness/simulator/plan/state-worlds.ts';
+import { PLAIN_STATE } from '../harness/simulator/plan/state-worlds.ts';
 import type { SimulatedReplica } from '../harness/simulator/replica/simulated-replica.ts';
 import { CalmWorld, put } from '../replica/calm-world.ts';
 import { DamagedStateError } from '../../src/storage/database/storage-error.ts';
@@ -213,7 +212,7 @@ interface Harmed {
 function harmEach(source: 'leader' | 'follower'): Harmed {
   const limits = { trimMs: 10, flushMs: 1, logMargins: MARGINS };
   // With a checkpoint, a start does not read the first records.
-  const engine = { ...OLD_STATE.engine, checkpointBytes: 1 };
+  const engine = { ...PLAIN_STATE.engine, checkpointBytes: 1 };
   const world = new CalmWorld(3, limits, 0, undefined, { engine }).start();
   writeSome(world, 'early', 5);
   const { leader } = world;
@@ -312,20 +311,6 @@ test('a flush that hits the same corruption during a repair is not fatal', () =>
   sync.mock.lastCall?.[1](missing);
   world.until(() => host.status().ready, 'a new state', LIMIT_MS);
   expect(host.store.item('key-0')).toBeDefined();
-});
-
-test('a legacy store is repaired if a later scrub finds its meta record damaged', () => {
-  const world = new CalmWorld(1, {}, 0, '0.3.0').start();
-  written(world, 1);
-  world.runMs(1_000);
-  const host = world.host(1);
-  const before = host.replica;
-  world.ghost.damaged(1, 'state');
-  const zeros = { key: META_KEY, value: new Uint8Array(64) };
-  world.replica(1).disk.state.write([zeros], { sync: true }, () => undefined);
-  world.until(() => host.replica !== before, 'a repair', 2 * LIMIT_MS);
-  world.until(() => host.store.item('key-0') !== undefined, 'a new state');
-  expect(host.status().ready).toBe(true);
 });
 
 test('a replica that has found damage is not ready, even before the repair begins', () => {

@@ -3,6 +3,7 @@ import { assert, expect, test, vi } from 'vitest';
 import { lineageFor } from '../../src/storage/state/lineage.ts';
 import { NO_KNOWN_WRITES } from '../../src/transport/network.ts';
 import { FIRST, ForkGhost, SECOND } from '../harness/simulator/forks/fork-ghost.ts';
+import { RELEASED_VERSION } from '../harness/simulator/replica/released-shapes.ts';
 import { CalmWorld, put } from '../replica/calm-world.ts';
 
 const VOTERS = [1, 2, 3];
@@ -46,7 +47,7 @@ function expectHistory(world: CalmWorld, ids: readonly number[], key: string): v
 test.each([
   [3, undefined],
   [50, undefined],
-  [3, '0.6.0'],
+  [3, RELEASED_VERSION],
 ])(
   'no voter with %i writes stops for a member without a majority (version %s)',
   (writes, version) => {

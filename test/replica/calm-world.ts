@@ -1,7 +1,6 @@
 /**
  * A simulated cluster without faults: virtual time, a network that loses nothing, disks that work.
  * A test adds the faults that it needs. The observer of the simulation checks every step here too.
- * As in production, the replicas have the engine from level 4 on, and the legacy store below it.
  */
 import type { Operation } from '../../src/kv/operation.ts';
 import type { ReplicaId } from '../../src/paxos/ballot.ts';
@@ -68,14 +67,13 @@ export class CalmWorld {
       diskSlowness: 0,
       tornCrashes: false,
       framed: false,
-      keepsOldState: false,
       limits: { ...DEFAULT_REPLICA_LIMITS, ...(flushesEarly && { quietFlushMs: 0 }), ...limits },
       ...special,
     };
     const { time } = this;
     const trace = new Trace({ isRecording: false, nowMs: () => time.nowMs() });
     const probes = new Probes();
-    const engine = plan.keepsOldState ? undefined : plan.engine;
+    const { engine } = plan;
     const fastestMs = (): number => time.nowMs();
     const ghost = has(special, 'forks')
       ? new ForkGhost(probes, (id) => this.replicas[id - 1]?.host)

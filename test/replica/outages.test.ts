@@ -1,6 +1,7 @@
 /** How long clients go without a write after a crash or a restart, in virtual time. */
 import { expect, test } from 'vitest';
 import { NEW_VERSION } from '../harness/simulator/replica/simulated-replica.ts';
+import { RELEASED_VERSION } from '../harness/simulator/replica/released-shapes.ts';
 import { CalmWorld, put } from './calm-world.ts';
 
 const WRITE_EVERY_MS = 50;
@@ -46,7 +47,7 @@ test.each(Object.entries(FAULTS))('writes pause for one election if %s', (_, str
   expect(longestPauseMs(world, () => strike(world))).toBeLessThan(600);
 });
 
-test.each(['0.1.0', NEW_VERSION])(
+test.each([RELEASED_VERSION, NEW_VERSION])(
   'a rolling restart from version %s waits for no election timeout',
   (version) => {
     const world = new CalmWorld(3, {}, 0, version).start();

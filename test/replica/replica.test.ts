@@ -1,4 +1,4 @@
-import { assert, expect, test, vi } from 'vitest';
+import { assert, expect, test } from 'vitest';
 import { bestSuccessor } from '../../src/replica/membership/successor-rules.ts';
 import type { Replica } from '../../src/replica/replica.ts';
 import { CalmWorld, put } from './calm-world.ts';
@@ -54,41 +54,6 @@ test('only a leader has a successor', () => {
   const [leader, follower] = [replicaOf(world), replicaOf(world, world.followers[0])];
   expect(world.followers).toContain(bestSuccessor(leader.core, leader.peers.members(leader.core)));
   expect(bestSuccessor(follower.core, follower.peers.members(follower.core))).toBeUndefined();
-});
-
-test('users cannot be changed below level 4', () => {
-  const world = new CalmWorld(3, {}, 0, '0.3.0').start();
-  const write = world.write(world.leader, {
-    type: 'usersChange',
-    change: { type: 'roleAdd', role: 'r' },
-  });
-  expect(world.answered(write)).toEqual([{ type: 'notApplied', reason: 'levelTooLow' }]);
-});
-
-test('lock tickets are refused below level 5', () => {
-  const world = new CalmWorld(3, {}, 0, '0.4.0').start();
-  const ticket = { position: 1, waiter: '1'.repeat(32) };
-  const write = world.write(world.leader, {
-    type: 'lockAcquire',
-    name: 'a',
-    ttlMs: 1_000,
-    waitMs: 1_000,
-    ticket,
-  });
-  expect(world.answered(write)).toEqual([{ type: 'notApplied', reason: 'levelTooLow' }]);
-});
-
-test('at level 4, a leader that is short of memory advances cluster time so that history ages', () => {
-  const world = new CalmWorld(3, {}, 0, '0.4.0').start();
-  const { store } = replicaOf(world);
-  const { memoryPressure } = replicaOf(world).health;
-  const { timeMs, revision } = store;
-  world.runMs(3_000);
-  expect(store.timeMs).toBe(timeMs);
-  vi.spyOn(memoryPressure, 'level', 'get').mockReturnValue('low');
-  world.runMs(3_000);
-  expect(store.timeMs).toBeGreaterThan(timeMs + 4_500);
-  expect(store.revision).toBe(revision);
 });
 
 test("a peer that uses another replica's ballot raises an alarm", () => {

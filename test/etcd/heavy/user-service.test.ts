@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { RELEASED_VERSIONS } from '../../harness/simulator/replica/released-shapes.ts';
 import { ADMIN_TOKEN, bytes, type ServedPort, servePort, text } from '../served-port.ts';
 import { until } from '../../support/until.ts';
 
@@ -222,14 +221,4 @@ test('with an admin token, only a manager changes users while access control is 
   expect(audited.at(-1)).toMatchObject({ token: 'admin', on: ['role:web'], outcome: 'done' });
   await ask('AuthEnable', {}, admin);
   expect((await ask('AuthStatus', {})).enabled).toBe(true);
-});
-
-test('users need level 4', async () => {
-  const { ask, cluster } = await servePort({ version: RELEASED_VERSIONS[2] });
-  await expect(ask('RoleAdd', { name: 'web' })).rejects.toThrow('synod upgrade finish');
-  const change = { type: 'roleAdd', role: 'web' } as const;
-  const outcome = new Promise((done) =>
-    cluster.host(cluster.leader).write({ type: 'usersChange', change }, { deadlineMs: 1000 }, done),
-  );
-  expect(await outcome).toMatchObject({ type: 'notApplied', reason: 'levelTooLow' });
 });

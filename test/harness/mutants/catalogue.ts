@@ -2,7 +2,6 @@
  * All planted bugs. Those with an `M` are mistakes that any store built on Paxos could make,
  * and those with an `O` were added for this code.
  */
-import { ON_ENGINE, ON_OLD_STATE } from '../simulator/plan/state-worlds.ts';
 import { World } from '../simulator/world.ts';
 import { ACCESS } from './catalogue/access.ts';
 import { BACKUPS } from './catalogue/backups.ts';
@@ -15,7 +14,6 @@ import { EPOCHS } from './catalogue/epochs.ts';
 import { ETCD_OPERATIONS } from './catalogue/extended-operations.ts';
 import { READ_LEASES } from './catalogue/read-leases.ts';
 import { CLIENT_LEASES } from './catalogue/client-leases.ts';
-import { LONG_ITEMS } from './catalogue/long-items.ts';
 import { LOG } from './catalogue/log.ts';
 import { NARROW_LINKS } from './catalogue/narrow-links.ts';
 import { LEADERSHIP } from './catalogue/leadership.ts';
@@ -68,21 +66,18 @@ const BUGS: readonly Mutant[] = [
   ...CLIENT_LEASES,
   ...ACCESS,
   ...QUOTAS,
-  ...LONG_ITEMS,
   ...ETCD_OPERATIONS,
   ...ENGINE,
 ];
 
-/** A bug runs on the engine, unless it is in code that only the legacy store executes. */
-function withStore(mutant: Mutant): Mutant {
-  const isLegacy = mutant.mutations.some(({ file }) => /^storage\/legacy-store\/[^/]+$/.test(file));
-  const store = isLegacy ? ON_OLD_STATE : ON_ENGINE;
-  const plan = mutant.plan === undefined ? store : { ...store, ...mutant.plan };
+/** A plan, even an empty one, leaves out the worlds that only a plain seed draws. */
+function withPlan(mutant: Mutant): Mutant {
+  const { plan = {} } = mutant;
   const { like: seed } = mutant;
   return { ...mutant, plan: seed === undefined ? plan : new World({ seed, plan }).plan };
 }
 
-export const CATALOGUE: readonly Mutant[] = BUGS.map(withStore).toSorted((a, b) =>
+export const CATALOGUE: readonly Mutant[] = BUGS.map(withPlan).toSorted((a, b) =>
   a.id.localeCompare(b.id, 'en', { numeric: true }),
 );
 

@@ -8,8 +8,7 @@ import type { Plan } from '../simulator/plan/plan.ts';
 import { ALL_HISTORY } from '../simulator/plan/replica-limits.ts';
 import { Random } from '../simulator/random.ts';
 
-/** The catalogue chooses the store. */
-const { keepsOldState: _, ...usual } = drawPlan(new Random(1));
+const usual = drawPlan(new Random(1));
 const faults = Object.keys(usual).filter((name) => name.endsWith('EveryMs'));
 const core = {
   ...DEFAULT_REPLICA_LIMITS.core,

@@ -43,7 +43,7 @@ export function planOf(
   const upgrading = withVersions(streams.of('versions'), misplacing);
   const guarded = withTokens(streams.of('tokens'), upgrading);
   const extended = withExtended(streams.of('extended'), guarded);
-  const drawn = withState(streams.of('state'), extended, plan?.keepsOldState);
+  const drawn = withState(streams.of('state'), extended);
   if (isPlain) return withTeams(streams.of('teams'), withQuotas(streams.of('quotas'), drawn));
   return { ...drawn, hasExpiringTokens: false, ...asked };
 }

@@ -116,7 +116,7 @@ export class World {
       this.#audits.applied(id, slot);
       this.#clients.slotApplied(slot);
     };
-    const engine = plan.keepsOldState ? undefined : plan.engine;
+    const { engine } = plan;
     const fastestMs = (): number =>
       replicas.reduce((ms, { clock }) => ms + clock.jumpedMs, time.nowMs() * (1 + plan.clockDrift));
     const ghost = new Ghost({ limits: plan.limits, engine, fastestMs, trace, probes, onApplied });

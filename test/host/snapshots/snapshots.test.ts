@@ -290,13 +290,6 @@ describe('a sender', () => {
     return answer;
   }
 
-  test('uses the short digest only from level 6', () => {
-    const [newest, older] = [worldOf(), new CalmWorld(3, { flushMs: 1 }, 0, '0.5.0').start()];
-    for (const world of [newest, older]) writeSome(world, 5);
-    const chunks = [chunk(newest, 2), chunk(older, 2)];
-    expect(chunks.map(({ digest }) => digest.length)).toEqual([16, 64]);
-  });
-
   test('sends earlier chunks again on request, but none from an unknown position', () => {
     const world = worldOf();
     writeSome(world, 20);

@@ -12,7 +12,6 @@ test('a snapshot ends a watch in the middle of a revision, and a new one gets al
     historyMs: 1e9,
     historyRevisions: 1e9,
     historyBytes: 1e9,
-    changeListBytes: 1e6,
   };
   const world = new CalmWorld(3, limits, 0, undefined, { history }).start();
   const [id = 0] = world.followers;

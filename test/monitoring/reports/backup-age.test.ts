@@ -34,8 +34,8 @@ test('clocks may differ by a minute', () => {
   expect(reportOn(wallMs, 0)).toEqual({ metric: undefined, overdue: false, warnings: [] });
 });
 
-function destinations(version?: string) {
-  const world = new CalmWorld(1, {}, 0, version).start();
+function destinations() {
+  const world = new CalmWorld(1).start();
   const tell = (event: 'expected' | 'good' | 'retired', name: string, hours = 0, every = 1) => {
     const times = { wallMs: Date.now() - hours * HOUR_MS, everyMs: every * HOUR_MS };
     const sent = world.write(1, { type: 'recordBackup', ...times, destination: { name, event } });
@@ -84,10 +84,9 @@ test('retiring the only destination clears every alarm', () => {
   expect(tell('retired', 'far')).toMatchObject({ answer: { type: 'destinationAbsent' } });
 });
 
-test('destinations are limited in number, and need level 7', () => {
+test('destinations are limited in number', () => {
   const { tell } = destinations();
   for (let count = 0; count < 64; count += 1) tell('expected', `${count}`.padEnd(256));
   expect(tell('good', 'more')).toMatchObject({ answer: { type: 'tooManyDestinations' } });
   expect(tell('good', '7'.padEnd(256))).toMatchObject({ answer: { type: 'hasRevision' } });
-  expect(destinations('0.6.0').tell('good', 'far')).toMatchObject({ reason: 'levelTooLow' });
 });

@@ -30,11 +30,9 @@ function fullWorld(): CalmWorld {
     historyMs: HISTORY_MS,
     historyRevisions: 1e6,
     historyBytes: 1e9,
-    changeListBytes: 1e4,
   };
   const world = new CalmWorld(3, { keyMemoryBytes: KEY_MEMORY_BYTES }, 0, undefined, {
     history,
-    keepsOldState: false,
   });
   const { leader } = world.start();
   write(world, leader, put('old', '1'));

@@ -16,7 +16,7 @@ const STATUS_MS = 450;
 function startWorld(): CalmWorld {
   const idempotency = { ...DEFAULT_IDEMPOTENCY_LIMITS, keepMs: KEEP_MS };
   return new CalmWorld(3, { keyMemoryBytes: KEY_MEMORY_BYTES, idempotency }, 0, undefined, {
-    history: { historyMs: 600_000, historyRevisions: 1e6, historyBytes: 1e9, changeListBytes: 1e4 },
+    history: { historyMs: 600_000, historyRevisions: 1e6, historyBytes: 1e9 },
     engine: {
       segmentBytes: MIB,
       checkpointBytes: MIB,

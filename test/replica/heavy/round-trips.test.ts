@@ -12,9 +12,9 @@ const READS = 21;
 const LOCK: Operation = { type: 'lockAcquire', name: 'a', ttlMs: 60_000, waitMs: 0 };
 const TRANSACTION: Operation = { type: 'transaction', guards: [], whenMet: [] };
 
-function start(replicas = 3, leaseGrantMs = 0, version?: string) {
+function start(replicas = 3, leaseGrantMs = 0) {
   const limits = { core: { ...DEFAULT_CORE_LIMITS, leaseGrantMs } };
-  const world = new CalmWorld(replicas, limits, 0, version).start();
+  const world = new CalmWorld(replicas, limits).start();
   const ids = world.replicas.map(({ id }) => id);
   world.network.calm(ids);
   world.network.lengthen(ids, DELAY_MS);
@@ -118,10 +118,6 @@ describe('a follower with watchers learns from the votes', () => {
     world.write(leader, put('a'));
     world.runMs(1.5 * DELAY_MS);
     expect([leader, follower].map((id) => world.host(id).store.revision)).toEqual([0, 1]);
-  });
-
-  test('but not below level 7, whose leaders would not understand its wish', () => {
-    expect(eventDelays(start(3, 0, '0.6.0'))).toEqual([3, 3, 3]);
   });
 
   test.each(['leaseReads', 'a lease of its own'])('not if the leader reads by %s', (kind) => {

@@ -7,6 +7,7 @@ import {
   NEW_VERSION,
   type SimulatedReplica,
 } from '../../harness/simulator/replica/simulated-replica.ts';
+import { RELEASED_VERSION } from '../../harness/simulator/replica/released-shapes.ts';
 import { CalmWorld, memberOf, Pending, put } from '../calm-world.ts';
 
 const REFUSED = { type: 'refused', reason: expect.stringContaining('the cluster would stop') };
@@ -89,17 +90,6 @@ describe.each<[string, (replica: SimulatedReplica) => void]>([
   });
 });
 
-test.each(['0.1.0', '0.3.0'])('the same holds at the level of version %s', (version) => {
-  const { heir, leader, two, world } = start(version);
-  expect(transfer(world, leader, heir)).toMatchObject({ type: 'transferred' });
-  for (const replica of two) replica.crash();
-  expect(transfer(world, heir, leader)).toMatchObject({ type: 'refused' });
-  world.replica(heir).hangDisk(3_000);
-  world.write(heir, put('a'));
-  world.runMs(3_500);
-  expectToLead(world, heir);
-});
-
 test('a leader with a hung disk steps down if the others can elect', () => {
   const { leader, world } = start();
   world.replica(leader).hangDisk(Infinity);
@@ -155,7 +145,7 @@ describe('a change is refused if the next epoch needs a hung disk', () => {
   });
 
   test('although its replica reports a new version', () => {
-    const { world } = start('0.6.0');
+    const { world } = start(RELEASED_VERSION);
     for (const replica of world.replicas) {
       replica.crash('kill');
       replica.version = NEW_VERSION;
@@ -165,14 +155,6 @@ describe('a change is refused if the next epoch needs a hung disk', () => {
     const { followers, leader } = world;
     hang(world, followers.slice(0, 2));
     expect(world.order({ type: 'level', level: NEWEST_LEVEL })).toMatchObject(REFUSED);
-    expectToLead(world, leader);
-  });
-
-  test('at a level whose replicas do not report their disks', () => {
-    const { heir, leader, other, world } = start('0.1.0');
-    hang(world, [heir, other]);
-    const address = { peerUrl: memberOf(heir).peerUrl, clientUrl: 'http://moved:7600' };
-    expect(world.order({ type: 'move', id: heir, address })).toMatchObject(REFUSED);
     expectToLead(world, leader);
   });
 

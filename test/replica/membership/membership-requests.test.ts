@@ -6,6 +6,7 @@ import type {
   MembershipOutcome,
 } from '../../../src/transport/membership-request.ts';
 import { NEW_VERSION } from '../../harness/simulator/replica/simulated-replica.ts';
+import { RELEASED_VERSION } from '../../harness/simulator/replica/released-shapes.ts';
 import { CalmWorld, memberOf, Pending, put } from '../calm-world.ts';
 
 const JOIN_MS = 60_000;
@@ -297,11 +298,11 @@ describe('requests', () => {
 
 test('a replica whose version lacks the cluster level is not added', () => {
   const world = new CalmWorld(3, {}, 1).start();
-  world.replica(4).version = '0.3.0';
+  world.replica(4).version = RELEASED_VERSION;
   world.replica(4).start();
   world.runMs(2_000);
   expect(ordered(world, addOf(4))).toMatchObject({
-    reasonCode: { code: 'member_too_old', values: { replica: 4, version: '0.3.0' } },
+    reasonCode: { code: 'member_too_old', values: { replica: 4, version: RELEASED_VERSION } },
     type: 'refused',
     reason: expect.stringContaining('does not support level'),
   });

@@ -6,6 +6,7 @@ import { planChange } from '../../../src/replica/membership/membership-plan.ts';
 import type { RequestedChange } from '../../../src/transport/membership-request.ts';
 import { addressOf } from '../../harness/simulator/replica/simulated-replica.ts';
 import { Cores } from '../../paxos/cores.ts';
+import { RELEASED_VERSION } from '../../harness/simulator/replica/released-shapes.ts';
 import { CalmWorld } from '../calm-world.ts';
 
 const replace = (id: number) => ({ type: 'replace', id, by: id, address: addressOf(id) }) as const;
@@ -53,29 +54,35 @@ test('what an operator orders during a rejoin holds', () => {
   expect(after(membership, replace(1), remove)).toEqual({ ...after(membership, remove), epoch: 3 });
 });
 
-test.each([undefined, '0.6.0'])('settings outlast a restart of all in a rejoin (%s)', (version) => {
-  const quorums = { phase1: 3, phase2: 2 };
-  const world = new CalmWorld(5, {}, 0, version, { autoRejoin: true }).start();
-  world.changeMembers((id) => ({ role: roleOf(id), priority: 3, readLeaseMs: 500 + id }), quorums);
-  const membership = () => world.host(1).replica?.core.membership;
-  const members = membership()?.members.map(({ priority, readLeaseMs, role }) => ({
-    priority,
-    readLeaseMs,
-    role,
-  }));
-  for (const id of [4, 5]) {
-    world.replica(id).loseDisk();
-    world.replica(id).start();
-  }
-  world.until(() => membership()?.members[3]?.role === 'joining', 'readmission', 10_000);
-  world.replica(4).crash();
-  world.runMs(2_000);
-  for (const replica of world.replicas) replica.crash();
-  for (const replica of world.replicas) replica.start();
-  world.untilReady([1, 2, 3, 4, 5]);
-  world.runMs(2_000);
-  expect(membership()).toMatchObject({ members, quorums });
-});
+test.each([undefined, RELEASED_VERSION])(
+  'settings outlast a restart of all in a rejoin (%s)',
+  (version) => {
+    const quorums = { phase1: 3, phase2: 2 };
+    const world = new CalmWorld(5, {}, 0, version, { autoRejoin: true }).start();
+    world.changeMembers(
+      (id) => ({ role: roleOf(id), priority: 3, readLeaseMs: 500 + id }),
+      quorums,
+    );
+    const membership = () => world.host(1).replica?.core.membership;
+    const members = membership()?.members.map(({ priority, readLeaseMs, role }) => ({
+      priority,
+      readLeaseMs,
+      role,
+    }));
+    for (const id of [4, 5]) {
+      world.replica(id).loseDisk();
+      world.replica(id).start();
+    }
+    world.until(() => membership()?.members[3]?.role === 'joining', 'readmission', 10_000);
+    world.replica(4).crash();
+    world.runMs(2_000);
+    for (const replica of world.replicas) replica.crash();
+    for (const replica of world.replicas) replica.start();
+    world.untilReady([1, 2, 3, 4, 5]);
+    world.runMs(2_000);
+    expect(membership()).toMatchObject({ members, quorums });
+  },
+);
 
 test('a leader says once why a member cannot rejoin while a quorum needs every voter', () => {
   const world = new CalmWorld(3, {}, 0, undefined, { autoRejoin: true }).start();

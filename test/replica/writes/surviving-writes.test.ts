@@ -13,8 +13,8 @@ const COUNT: Operation = { type: 'increment', key: 'n', by: 1 };
 const ONCE = { type: 'applied', answer: { number: 1 } };
 const LONG_MS = 60_000;
 
-function started(version?: string) {
-  const world = new CalmWorld(3, {}, 0, version).start();
+function started() {
+  const world = new CalmWorld().start();
   const [follower = 0, other = 0] = world.followers;
   return { world, leader: world.leader, follower, other };
 }
@@ -88,13 +88,6 @@ describe('a deposed leader', () => {
       Buffer.from(command.bytes).includes(forwards(world)[0]?.id ?? '', 0, 'hex');
     expect(batches.filter(holdsCount)).toHaveLength(2);
     expect(countAt(world, left)).toBe('1');
-  });
-
-  test('answers `unknown` below level 4', () => {
-    const { world, leader } = started('0.3.0');
-    isolate(world, leader);
-    const write = world.write(leader, COUNT, LONG_MS);
-    expect(world.answered(write)).toEqual([{ type: 'unknown', reason: 'steppedDown' }]);
   });
 });
 
@@ -183,18 +176,10 @@ describe('a forward', () => {
     // No step of it waits for a heartbeat.
     expect(world.time.nowMs() - beganAtMs).toBeLessThan(25);
   });
-
-  test('ends as `unknown` below level 4 if the leader is lost', () => {
-    const { world, leader, follower } = started('0.3.0');
-    const write = world.write(follower, COUNT);
-    world.until(() => forwards(world).length > 0, 'a forward');
-    world.replica(leader).crash();
-    expect(world.answered(write)).toEqual([{ type: 'unknown', reason: 'leaderLost' }]);
-  });
 });
 
-function alone(version?: string) {
-  const { world, follower } = started(version);
+function alone() {
+  const { world, follower } = started();
   isolate(world, follower);
   world.runMs(3_000);
   return { world, follower };
@@ -226,13 +211,10 @@ describe('without a majority', () => {
     expect(world.answered(world.read(follower))).toEqual([{ type: 'refused', reason: 'noLeader' }]);
   });
 
-  test.each([
-    ['if it requires a leader', undefined, true],
-    ['below level 4', '0.3.0', false],
-  ])('it is refused at once %s', (_when, version, requiresLeader) => {
-    const { world, follower } = alone(version);
+  test('it is refused at once if it requires a leader', () => {
+    const { world, follower } = alone();
     const write = new Pending<WriteOutcome>();
-    const options = { deadlineMs: LONG_MS, requiresLeader };
+    const options = { deadlineMs: LONG_MS, requiresLeader: true };
     world.host(follower).write(COUNT, options, (outcome) => write.settle(outcome));
     expect(write.answer).toEqual({ type: 'notApplied', reason: 'noLeader' });
     expect(world.read(follower, options).answer).toMatchObject({ reason: 'noLeader' });

@@ -26,7 +26,7 @@ function revisions(world: CalmWorld): number[] {
   return world.replicas.map(({ host }) => host?.store.revision ?? -1);
 }
 
-describe('from level 2 on', () => {
+describe('a command that changes no key', () => {
   test('a delete that finds nothing makes no revision, and gets the same answer when repeated', () => {
     const world = new CalmWorld(3).start();
     expect(answer(world, 'a', REMOVE)).toEqual({ type: 'absent', revision: 0 });
@@ -78,11 +78,6 @@ describe('from level 2 on', () => {
     expect(world.host(1).store.revision).toBe(1);
     expect(answer(world, 'k0', REMOVE)).toMatchObject({ type: 'replayed' });
   });
-});
-
-test('at level 1 each remembered answer makes a revision, as in version 0.1.0', () => {
-  const world = new CalmWorld(3, {}, 0, '0.1.0').start();
-  expect(answer(world, 'a', REMOVE)).toEqual({ type: 'absent', revision: 1 });
 });
 
 function hashes(world: CalmWorld): (string | undefined)[] {

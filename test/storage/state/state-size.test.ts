@@ -10,13 +10,11 @@ const scrub = { ...DEFAULT_REPLICA_LIMITS.scrub, waitMs: 0, pieceBytes: 1 };
 const remove = (key: string) => ({ type: 'delete', key, prev: false }) as const;
 
 test.each([
-  ['the engine knows them at once after a restart', 0, false],
-  ['the engine knows them at once after a snapshot', 20, false],
-  ['the legacy store counts them again after a restart', 0, true],
-  ['the legacy store counts them again after a snapshot', 20, true],
-])('follow each write, and %s', (_, missed, keepsOldState) => {
+  ['the engine knows them at once after a restart', 0],
+  ['the engine knows them at once after a snapshot', 20],
+])('follow each write, and %s', (_, missed) => {
   const limits = { trimMs: 10, flushMs: 10, logMargins, scrub };
-  const world = new CalmWorld(3, limits, 0, undefined, { keepsOldState }).start();
+  const world = new CalmWorld(3, limits).start();
   const keys = new Set<string>();
   let writes = 0;
   const write = (): void => {
@@ -40,7 +38,7 @@ test.each([
   world.replica(away).start();
   const isBack = () => storeOf(away)?.appliedUpTo === storeOf(world.leader)?.appliedUpTo;
   world.until(isBack, 'a common state', 20_000);
-  const size = keepsOldState ? undefined : storeOf(world.leader)?.size;
+  const size = storeOf(world.leader)?.size;
   expect([storeOf(away)?.size, storeOf(away)?.base !== 0]).toEqual([size, missed > 0]);
   for (let count = 0; count < 10; count += 1) write();
   world.until(() => isBack() && storeOf(away)?.size !== undefined, 'the count', 20_000);

@@ -208,19 +208,4 @@ export const ACCESS: readonly Mutant[] = [
     plan: { ...TEAMS, queryEveryMs: 10 },
     hints: [5],
   },
-  {
-    id: 'O957',
-    priority: 'P1',
-    title: 'the subject of a JWT enters the log below level 8',
-    expected: ['I27'],
-    mutations: [
-      {
-        file: 'replica/writes/proposer.ts',
-        find: 'level >= AUTHORS || ',
-        replace: 'level >= ACCESS_CONTROL || ',
-      },
-    ],
-    plan: { tokensEveryMs: 100 },
-    hints: [33],
-  },
 ];

@@ -190,20 +190,6 @@ export const CLIENT_LEASES: readonly Mutant[] = [
     hints: [170],
   },
   {
-    id: 'O114',
-    priority: 'P1',
-    title: 'watches report an expired key as deleted by a client',
-    expected: ['I23'],
-    mutations: [
-      {
-        file: 'storage/legacy-store/change-list.ts',
-        find: '(isExpired ? EXPIRES : 0)',
-        replace: '0 * Number(isExpired)',
-      },
-    ],
-    hints: [7],
-  },
-  {
     id: 'O115',
     priority: 'P1',
     title: 'a leader checks only once for expired keys',

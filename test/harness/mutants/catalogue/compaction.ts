@@ -67,26 +67,6 @@ export const COMPACTION: readonly Mutant[] = [
     hints: [20],
   },
   {
-    id: 'M73b',
-    priority: 'P0',
-    title: 'a transferred state is not synced before it replaces the present one',
-    expected: ['I13', 'I18', 'meta record', 'I12'],
-    mutations: [
-      {
-        file: 'storage/legacy-store/staged-records.ts',
-        find: 'this.#database.write(writes, { sync: true }, done);',
-        replace: 'this.#database.write(writes, { sync: false }, done);',
-      },
-      {
-        file: 'storage/legacy-store/staged-records.ts',
-        find: 'this.#database.write(last, { sync: true },',
-        replace: 'this.#database.write(last, { sync: false },',
-      },
-    ],
-    plan: SHORT_LOGS,
-    hints: [2],
-  },
-  {
     id: 'O60',
     priority: 'P0',
     title: 'trimmed slots are deleted before the new start of the log is durable',
@@ -174,31 +154,6 @@ export const COMPACTION: readonly Mutant[] = [
     hints: [1],
   },
   {
-    id: 'O65',
-    priority: 'P0',
-    title:
-      'the sender of a snapshot continues with its latest state, not with that of the first chunk',
-    expected: ['I12', 'I13', 'I18', 'L1', 'L5'],
-    mutations: [
-      {
-        file: 'storage/legacy-store/revision-view.ts',
-        find: '    if (supersededAt <= this.revision) return',
-        replace: '    if (supersededAt !== CURRENT) return',
-      },
-      {
-        file: 'storage/legacy-store/revision-view.ts',
-        find: 'const isThere = decodeValue(value).revision <= this.revision;',
-        replace: 'const isThere = decodeValue(value).revision > 0;',
-      },
-      {
-        file: 'storage/legacy-store/staged-records.ts',
-        find: 'const isWhole = isSameTotal(found, totals) && sum.hex === meta.contentSum;',
-        replace: 'const isWhole = isSameTotal(found, totals);',
-      },
-    ],
-    hints: [30],
-  },
-  {
     id: 'O66',
     priority: 'P0',
     title: 'a replica starts although its state ends before its log begins',
@@ -278,49 +233,5 @@ export const COMPACTION: readonly Mutant[] = [
       },
     ],
     hints: [7],
-  },
-  {
-    id: 'O71',
-    priority: 'P0',
-    title: "neither the records' checksums nor the total of a snapshot are checked",
-    expected: ['I12', 'I13', 'I18', 'I21', 'damaged record', 'DamagedRecordError'],
-    mutations: [
-      {
-        file: 'storage/state/snapshot-staging.ts',
-        find: '        if (!META_KEY.equals(key)) this.#staged.check([key, value]);\n',
-        replace: '        if (!META_KEY.equals(key)) void value;\n',
-      },
-      {
-        file: 'storage/legacy-store/staged-records.ts',
-        find: '      checkStateRecord(entry);\n',
-        replace: '',
-      },
-      {
-        file: 'storage/legacy-store/staged-records.ts',
-        find: 'const isWhole = isSameTotal(found, totals) && sum.hex === meta.contentSum;',
-        replace: 'const isWhole = isSameTotal(found, totals);',
-      },
-    ],
-    hints: [60],
-  },
-  {
-    id: 'O95',
-    priority: 'P1',
-    title: 'items that are read in order, for a page or a snapshot, are not checked',
-    expected: ['I12', 'I15', 'I21', 'L5', 'unknown format'],
-    mutations: [
-      {
-        file: 'storage/legacy-store/revision-view.ts',
-        find: '    checkStateRecord([recordKey, value]);\n    if (supersededAt',
-        replace: '    if (supersededAt',
-      },
-      {
-        file: 'storage/legacy-store/item-reader.ts',
-        find: '  if (candidate !== undefined) checkItem(currentKey(key), key, candidate.value);\n',
-        replace: '  void [checkItem, currentKey, key];\n',
-      },
-    ],
-    plan: { directed: 'damagedPages' },
-    hints: [2],
   },
 ];

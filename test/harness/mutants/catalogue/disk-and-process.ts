@@ -63,20 +63,6 @@ ${APPENDED}
     hints: [7],
   },
   {
-    id: 'M103a',
-    priority: 'P1',
-    title: 'the cache stores values as UTF-8',
-    expected: ['I12', 'I14', 'I15', 'I16', 'malformed'],
-    mutations: [
-      {
-        file: 'storage/legacy-store/item-cache.ts',
-        find: "asBuffer(stored).toString('latin1')",
-        replace: "Buffer.from(asBuffer(stored).toString()).toString('latin1', 0, stored.length)",
-      },
-    ],
-    hints: [1],
-  },
-  {
     id: 'M103b',
     priority: 'P1',
     title: 'values are converted to strings, which destroys invalid UTF-8',

@@ -1,18 +1,16 @@
 /**
- * The state engine, and the move into it. Each bug has a plan in which one of the first seeds finds it, so
+ * The state engine. Each bug has a plan in which one of the first seeds finds it, so
  * its hints are no more than a shortcut.
  */
 import type { Plan } from '../../simulator/plan/plan.ts';
 import { ALL_HISTORY, UNBOUNDED } from '../../simulator/plan/replica-limits.ts';
-import { OLD_STATE } from '../../simulator/plan/state-worlds.ts';
+import { PLAIN_STATE } from '../../simulator/plan/state-worlds.ts';
 import type { Mutant } from '../mutant.ts';
 
 /** Many writes, a short history, small segments, and crashes in the middle of the maintenance. */
 const BUSY = {
-  keepsOldState: false,
-  engine: { ...OLD_STATE.engine, segmentBytes: 300, checkpointBytes: 600, cacheBytes: 1 },
+  engine: { ...PLAIN_STATE.engine, segmentBytes: 300, checkpointBytes: 600, cacheBytes: 1 },
   history: { ...ALL_HISTORY, historyRevisions: 3 },
-  movesWithinMs: 0,
   oldShare: 0,
   upgradeEveryMs: 0,
   replicas: 3,
@@ -34,15 +32,6 @@ const BUSY = {
 
 /** A single replica writes most in the fewest events. */
 const ALONE = { ...BUSY, replicas: 1, history: { ...ALL_HISTORY, historyRevisions: 1 } } as const;
-
-/** Each replica moves a state with some history, in small steps. */
-const MOVING = {
-  ...BUSY,
-  history: { ...ALL_HISTORY, historyRevisions: 10 },
-  movesWithinMs: 1_500,
-  moveStepBytes: 300,
-  watchers: 3,
-} as const satisfies Partial<Plan>;
 
 export const ENGINE: readonly Mutant[] = [
   {
@@ -219,72 +208,5 @@ export const ENGINE: readonly Mutant[] = [
     ],
     plan: { ...BUSY, keys: 2, events: 20_000 },
     hints: [25],
-  },
-  {
-    id: 'O310',
-    priority: 'P0',
-    title: 'the first manifest of a move makes an empty engine count as the state',
-    expected: ['I18'],
-    mutations: [
-      {
-        file: 'storage/engine/flusher.ts',
-        find: 'const progress = flush.isImported ? NO_PROGRESS : undefined;',
-        replace: 'const progress = undefined;',
-      },
-    ],
-    plan: { ...MOVING, stateCutEveryMs: 100 },
-    hints: [3],
-  },
-  {
-    id: 'O311',
-    priority: 'P0',
-    title: 'the slots that are applied during the last step of a move do not reach the engine',
-    expected: ['I11', 'I12', 'I15', 'slots are applied in order'],
-    mutations: [
-      {
-        file: 'storage/legacy-store/migration/migrating-state.ts',
-        find: '    this.#tail?.push(change);\n',
-        replace: '',
-      },
-    ],
-    plan: {
-      ...MOVING,
-      stateCutEveryMs: 0,
-      lateFiles: 0.3,
-      movesWithinMs: 500,
-      moveStepBytes: UNBOUNDED,
-      keys: 3,
-    },
-    hints: [5],
-  },
-  {
-    id: 'O312',
-    priority: 'P0',
-    title: 'the old state deletes history that the move has yet to copy',
-    expected: ['I12', 'I21', 'I23'],
-    mutations: [
-      {
-        file: 'storage/legacy-store/migration/migration.ts',
-        find: '    this.#release = this.old.keepHistory();',
-        replace: '    this.#release = () => undefined;',
-      },
-    ],
-    plan: { ...MOVING, stateCutEveryMs: 0 },
-    hints: [4],
-  },
-  {
-    id: 'O313',
-    priority: 'P0',
-    title: 'a start takes the engine of an unfinished move for the state',
-    expected: ['I18'],
-    mutations: [
-      {
-        file: 'storage/state/state-recovery.ts',
-        find: "if (status === 'complete') {",
-        replace: "if (status === 'complete' || engineStatus(database) === 'importing') {",
-      },
-    ],
-    plan: MOVING,
-    hints: [4],
   },
 ];

@@ -49,54 +49,6 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
     hints: [1],
   },
   {
-    id: 'O152a',
-    priority: 'P0',
-    title: 'a replica forgets the last compaction when it restarts',
-    expected: ['I29'],
-    mutations: [
-      {
-        file: 'storage/legacy-store/legacy-store.ts',
-        find: `    this.#compactedRevision = this.#readCompaction();
-  }
-
-  get appliedUpTo`,
-        replace: `    this.#compactedRevision = 0;
-  }
-
-  get appliedUpTo`,
-      },
-    ],
-    hints: [3],
-  },
-  {
-    id: 'O152b',
-    priority: 'P0',
-    title: 'a replica misses a compaction that waits for the next revision',
-    expected: ['I29'],
-    mutations: [
-      {
-        file: 'storage/legacy-store/legacy-store.ts',
-        find: 'this.waiting.writes.get(COMPACTION_KEY) ?? this.item(COMPACTION_KEY)',
-        replace: 'this.item(COMPACTION_KEY)',
-      },
-    ],
-    hints: [3],
-  },
-  {
-    id: 'O152c',
-    priority: 'P0',
-    title: 'a page is read below a compaction while its history is still there',
-    expected: ['I29'],
-    mutations: [
-      {
-        file: 'storage/legacy-store/state-reader.ts',
-        find: 'else if (revision < this.compactedRevision)',
-        replace: 'else if (revision < 0)',
-      },
-    ],
-    hints: [4],
-  },
-  {
     id: 'O152d',
     priority: 'P0',
     title: 'a watch begins below a compaction while its history is still there',
@@ -112,20 +64,6 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
     hints: [2],
   },
   {
-    id: 'O152e',
-    priority: 'P0',
-    title: 'a compaction deletes the history of its own revision too',
-    expected: ['I29'],
-    mutations: [
-      {
-        file: 'storage/legacy-store/history-pruner.ts',
-        find: 'change < now.compactedRevision &&',
-        replace: 'change <= now.compactedRevision + 1 &&',
-      },
-    ],
-    hints: [112],
-  },
-  {
     id: 'O153',
     priority: 'P0',
     title: "the store's count of leases does not skip an id that a client has taken",
@@ -138,34 +76,6 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
       },
     ],
     hints: [4],
-  },
-  {
-    id: 'O154a',
-    priority: 'P0',
-    title: 'the operations of level 3 are accepted at level 2',
-    expected: ['I27'],
-    mutations: [
-      {
-        file: 'replica/replica.ts',
-        find: 'level < levelNeededBy(operation)',
-        replace: 'level < levelNeededBy(operation) && levelNeededBy(operation) !== 3',
-      },
-    ],
-    hints: [50],
-  },
-  {
-    id: 'O154b',
-    priority: 'P0',
-    title: 'a lease with an id of its client is accepted below level 3',
-    expected: ['I27'],
-    mutations: [
-      {
-        file: 'levels/operation-levels.ts',
-        find: 'lease === undefined && ttlMs',
-        replace: 'ttlMs',
-      },
-    ],
-    hints: [50],
   },
   {
     id: 'O155',

@@ -1,52 +1,7 @@
 /** The state machine and its state on disk. */
 import type { Mutant } from '../mutant.ts';
 
-const FLUSH = `    this.#database.write(writes, { sync: true }, (error) => {
-      if (error !== undefined) {
-        this.#state = 'failed';
-        return done(error);
-      }
-      this.#endFlush(layers, meta, done);
-    });`;
-
 export const STATE: readonly Mutant[] = [
-  {
-    id: 'M67a',
-    priority: 'P0',
-    title: 'the items are written first, and the applied slot in a separate write',
-    expected: ['I12', 'I13', 'I14'],
-    mutations: [
-      {
-        file: 'storage/legacy-store/legacy-store.ts',
-        find: FLUSH,
-        replace: `    const all = [...writes];
-    const position = all.slice(-1);
-    this.#database.write(all.slice(0, -1), { sync: true }, () => {
-${FLUSH.replace('writes,', 'position,')}
-    });`,
-      },
-    ],
-    hints: [13],
-  },
-  {
-    id: 'M67b',
-    priority: 'P0',
-    title: 'the applied slot is written first, and the items in a separate write',
-    expected: ['I12', 'I13', 'I14', 'meta record'],
-    mutations: [
-      {
-        file: 'storage/legacy-store/legacy-store.ts',
-        find: FLUSH,
-        replace: `    const all = [...writes];
-    const position = all.slice(-1);
-    const items = all.slice(0, -1);
-    this.#database.write(position, { sync: true }, () => {
-${FLUSH.replace('writes,', 'items,')}
-    });`,
-      },
-    ],
-    hints: [13],
-  },
   {
     id: 'M71',
     priority: 'P0',
@@ -90,26 +45,6 @@ ${FLUSH.replace('writes,', 'items,')}
       },
     ],
     hints: [1],
-  },
-  {
-    id: 'M75c',
-    priority: 'P0',
-    title: "a key that is not in the replica's memory is treated as absent",
-    expected: ['I12', 'I13'],
-    mutations: [
-      {
-        file: 'storage/legacy-store/legacy-store.ts',
-        find: 'layered ?? this.#cache.get(key) ?? this.#read(key)',
-        replace: 'layered ?? this.#cache.get(key) ?? ABSENT',
-      },
-      {
-        file: 'storage/legacy-store/legacy-store.ts',
-        find: 'export class LegacyStore extends StateReader implements State {',
-        replace:
-          'const ABSENT: Held = heldOf(undefined);\n\nexport class LegacyStore extends StateReader implements State {',
-      },
-    ],
-    hints: [3],
   },
   {
     id: 'M75d',

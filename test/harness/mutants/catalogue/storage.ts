@@ -116,63 +116,6 @@ export class Replica {`,
     hints: [17],
   },
   {
-    id: 'O46',
-    priority: 'P0',
-    title: 'the cache keeps values that a slot has replaced',
-    expected: ['I12', 'I14', 'I15', 'I16'],
-    mutations: [
-      {
-        file: 'storage/legacy-store/legacy-store.ts',
-        find: '          this.#cache.put(write.key, this.#held(write.key));\n',
-        replace: '',
-      },
-    ],
-    hints: [1],
-  },
-  {
-    id: 'O46a',
-    priority: 'P0',
-    title: 'a replaced item leaves its digest to the new one',
-    expected: ['I12'],
-    mutations: [
-      {
-        file: 'storage/legacy-store/state-layer.ts',
-        find: 'const current = { stored, whole, item: undefined, digest };',
-        replace:
-          'const current = { stored, whole, item: undefined, digest: before.digest ?? digest };',
-      },
-    ],
-    hints: [25],
-  },
-  {
-    id: 'O46b',
-    priority: 'P0',
-    title: 'the cache keeps values that a long slot has replaced',
-    expected: ['I12', 'I13', 'I14', 'I15', 'I16'],
-    mutations: [
-      {
-        file: 'storage/legacy-store/legacy-store.ts',
-        find: 'if (heldIn(this.#pending, key) === undefined) this.#cache.put(key, current);',
-        replace: '',
-      },
-    ],
-    hints: [7],
-  },
-  {
-    id: 'O46c',
-    priority: 'P0',
-    title: 'the flush of a long slot puts its items into the cache over newer ones',
-    expected: ['I12', 'I13', 'I14', 'I15', 'I16'],
-    mutations: [
-      {
-        file: 'storage/legacy-store/legacy-store.ts',
-        find: 'if (heldIn(this.#pending, key) === undefined) this.#cache.put(key, current);',
-        replace: 'this.#cache.put(key, current);',
-      },
-    ],
-    hints: [30],
-  },
-  {
     id: 'O47',
     priority: 'P1',
     title: 'the checksums of the log are not checked',
@@ -205,21 +148,6 @@ export class Replica {`,
     ],
     plan: { ...REPLAYED_LOGS, flippedBitEveryMs: 400 },
     hints: [2],
-  },
-  {
-    id: 'O92',
-    priority: 'P0',
-    title: 'the hash of the state is written with the next flush, not with its own',
-    expected: ['I12', 'I13'],
-    mutations: [
-      {
-        file: 'storage/legacy-store/legacy-store.ts',
-        find: '    const meta = writeMeta(this.#identity, this.#meta);',
-        replace: `    const { contentSum } = this.#durable ?? this.#meta;
-    const meta = writeMeta(this.#identity, { ...this.#meta, contentSum });`,
-      },
-    ],
-    hints: [3],
   },
   {
     id: 'O49',

@@ -34,21 +34,6 @@ export const SWARM: readonly Mutant[] = [
     hints: [2],
   },
   {
-    id: 'O942',
-    priority: 'P0',
-    title: 'after a restart, the lineage goes by the level at which the cluster was founded',
-    expected: ['I31', 'L1', 'I1'],
-    mutations: [
-      {
-        file: 'replica/wiring.ts',
-        find: 'levelOf(store.epoch.membership ?? directory.genesis ?? {})',
-        replace: 'levelOf(directory.genesis ?? {})',
-      },
-    ],
-    plan: { features: ['upgrade', 'forks'], oldVersion: '0.5.0' },
-    hints: [7],
-  },
-  {
     id: 'O943',
     priority: 'P0',
     title: 'a replica that rejoins is ready before it has its vote',

@@ -4,8 +4,6 @@ import type { Item } from '../../../../src/kv/item.ts';
 import { isSystemKey } from '../../../../src/kv/system-records.ts';
 import type { Slot } from '../../../../src/paxos/command.ts';
 import { EngineItems } from '../../../../src/storage/engine/engine-items.ts';
-import { isEngineStream } from '../../../../src/storage/engine/engine-stream.ts';
-import { LegacyItems } from '../../../../src/storage/legacy-store/legacy-items.ts';
 import { decodeRecords } from '../../../../src/storage/state/snapshot-chunk.ts';
 import { META_KEY } from '../../../../src/storage/state/state-meta.ts';
 import type { Ghost } from '../ghost/ghost.ts';
@@ -64,8 +62,7 @@ function itemsOf([, ...frames]: readonly Buffer[]): TakenBackup['items'] {
   const records = frames
     .flatMap((frame) => decodeRecords(frame.subarray(4, 4 + frame.readUInt32BE())) ?? [])
     .filter(([key]) => !META_KEY.equals(key));
-  const [first] = records;
-  const decoder = first && isEngineStream(first[0]) ? new EngineItems() : new LegacyItems();
+  const decoder = new EngineItems();
   const entries = records.flatMap((record) => decoder.take(record) ?? []);
   return new Map(entries.flatMap(({ item, key }) => (isSystemKey(key) ? [] : [[key, item]])));
 }

@@ -9,7 +9,7 @@ import type { SimulatedReplica } from '../replica/simulated-replica.ts';
 import type { VirtualTime } from '../time/virtual-time.ts';
 import type { Call, Calls, Seen } from './calls.ts';
 import { markedContent, markedRevision } from './content.ts';
-import { PATIENT_MS, survivesLeaders } from './patient-calls.ts';
+import { PATIENT_MS, hasReplica } from './patient-calls.ts';
 import { drawTransaction } from './transactions.ts';
 import { type ClientHabits, drawHabits, drawRequest, type ClientRequest } from './requests.ts';
 
@@ -248,7 +248,7 @@ export class Client {
 }
 
 function isPatient({ kind, seed }: ClientRequest, at: SimulatedReplica): boolean {
-  return seed % PATIENT_EVERY === 0 && kind !== 'localRead' && survivesLeaders(at);
+  return seed % PATIENT_EVERY === 0 && kind !== 'localRead' && hasReplica(at);
 }
 
 /** Adds a condition that is always met and identifies the write. */

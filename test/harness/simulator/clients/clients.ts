@@ -90,7 +90,6 @@ export class Clients {
     const asking = { ...shared, everyMs: plan.queryEveryMs, log: ghost.log };
     const queries = new StateQueries({
       ...asking,
-      migrates: plan.movesWithinMs > 0,
       random: streams.of('state queries'),
     });
     this.#others = plan.queryEveryMs > 0 ? [queries] : [];

@@ -1,5 +1,5 @@
 /**
- * A client that uses the operations of level 3, as etcd's clients do: whole transactions, leases
+ * A client that does what etcd's clients do: whole transactions, leases
  * with ids of its choice, and compactions. It also reads pages on both sides of its last compaction.
  */
 import type { CommandAnswer } from '../../../../src/kv/answer.ts';

@@ -1,4 +1,4 @@
-/** Draws transactions with the guards and actions of level 3, as the API would accept them. */
+/** Draws transactions with the guards and actions of etcd's clients, as the API would accept them. */
 import { type ListOptions, ORDERS } from '../../../../src/kv/list-selection.ts';
 import { END_OF_KEYS } from '../../../../src/kv/system-records.ts';
 import {

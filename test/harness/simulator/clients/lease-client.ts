@@ -8,7 +8,6 @@ import type { CommandId } from '../../../../src/kv/command-id.ts';
 import type { Fence } from '../../../../src/kv/leases/lease-operations.ts';
 import type { RequestedLifetime } from '../../../../src/kv/lifetime.ts';
 import type { Operation } from '../../../../src/kv/operation.ts';
-import { LAZY_QUEUES, LOCK_TICKETS } from '../../../../src/levels/gates.ts';
 import type { WriteOutcome } from '../../../../src/replica/outcomes.ts';
 import type { HeldLock } from '../../../../src/host/watches/lock-waits.ts';
 import type { Choices } from '../choices.ts';
@@ -222,7 +221,7 @@ export class LeaseClient {
     time.after(waitMs, () => {
       stop?.();
       if (hasIt || !at.isUp || this.#isStopped) return;
-      if (bytes === MAX_BYTES && (at.host?.briefStatus()?.level ?? 0) >= LOCK_TICKETS) {
+      if (bytes === MAX_BYTES) {
         const ticket = { position: revision, waiter };
         const resume = (): Operation => ({ type: 'lockAcquire', name, ttlMs, waitMs, ticket });
         calls.write({ client: number, at, deadlineMs }, resume, (outcome) => {
@@ -231,9 +230,13 @@ export class LeaseClient {
         return;
       }
       const givesBack = bytes % 2 === 0;
-      const hint =
-        (at.host?.briefStatus()?.level ?? 0) >= LAZY_QUEUES ? { position: revision } : {};
-      const leave = (): Operation => ({ type: 'lockLeave', name, waiter, givesBack, ...hint });
+      const leave = (): Operation => ({
+        type: 'lockLeave',
+        name,
+        waiter,
+        givesBack,
+        position: revision,
+      });
       calls.write({ client: number, at, deadlineMs }, leave, (outcome) => {
         if (outcome.type === 'applied' && outcome.answer.type === 'lockHeld') {
           this.#holds(name, outcome.answer);

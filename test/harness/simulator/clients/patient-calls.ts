@@ -1,9 +1,8 @@
 /**
- * I30: from level 4, a request whose replica reaches a majority within its deadline gets its real
+ * I30: a request whose replica reaches a majority within its deadline gets its real
  * result. Some requests have a deadline that outlasts the world. Whatever happens to leaders and
  * messages, each of them must have its result soon after its replica has healed.
  */
-import { levelOf } from '../../../../src/paxos/cluster-level.ts';
 import type { ReadGrant, WriteOutcome } from '../../../../src/replica/outcomes.ts';
 import { MAX_REMAINING_MS } from '../../../../src/transport/limits.ts';
 import { violate } from '../ghost/invariant.ts';
@@ -14,9 +13,8 @@ export const PATIENT_MS = MAX_REMAINING_MS / 2;
 const BLAMES_LEADER: ReadonlySet<string> = new Set(['leaderLost', 'steppedDown']);
 const GIVES_UP: ReadonlySet<string> = new Set(['noLeader', 'deadline']);
 
-export function survivesLeaders({ host }: SimulatedReplica): boolean {
-  const membership = host?.replica?.core.membership;
-  return membership !== undefined && levelOf(membership) >= 4;
+export function hasReplica({ host }: SimulatedReplica): boolean {
+  return host?.replica !== undefined;
 }
 
 export class PatientCalls {
@@ -24,7 +22,7 @@ export class PatientCalls {
 
   /** Call it for every request, and the returned function with its outcome. */
   begin(at: SimulatedReplica, deadlineMs: number): (outcome: WriteOutcome | ReadGrant) => void {
-    const isPromised = survivesLeaders(at);
+    const isPromised = hasReplica(at);
     const call = { at };
     if (deadlineMs === PATIENT_MS) this.#open.add(call);
     return (outcome) => {

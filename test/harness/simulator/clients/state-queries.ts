@@ -5,7 +5,6 @@
 import type { KeyRange } from '../../../../src/kv/key-range.ts';
 import type { KeyHistoryEntry, State } from '../../../../src/storage/state/state.ts';
 import type { ChosenLog } from '../ghost/chosen-log.ts';
-import { isEngine } from '../ghost/engine-files.ts';
 import { check } from '../ghost/invariant.ts';
 import type { Random } from '../random.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
@@ -22,8 +21,6 @@ export interface StateQueriesOptions {
   readonly random: Random;
   readonly time: VirtualTime;
   readonly log: ChosenLog;
-  /** Whether replicas begin on the legacy store, which keeps no authors, whatever the level. */
-  readonly migrates: boolean;
 }
 
 /** A query that fails is not checked: the state reports damage to its replica by itself. */
@@ -114,12 +111,12 @@ export class StateQueries {
 
   /** Asks for some of the last revisions, as a caller who may not read one key. */
   #authors(store: State, where: string): void {
-    const { log, migrates } = this.#options;
+    const { log } = this.#options;
     const { oldestRevision, revision: upTo } = store;
     const after = Math.max(0, oldestRevision - 2, upTo - ASKED_REVISIONS);
     const changes = log.changesAfter(after, upTo);
     const asked = log.madeIn(after, upTo).filter(({ revision }) => (revision + upTo) % 3 > 0);
-    if (!isEngine(store) || asked.every(({ author }) => author === undefined)) return;
+    if (asked.every(({ author }) => author === undefined)) return;
     const hidden = changes[upTo % changes.length]?.key;
     const revisions = asked.map(({ revision }) => revision);
     store.authors({ revisions, mayRead: (key) => key !== hidden }, (error, authors) => {
@@ -132,7 +129,7 @@ export class StateQueries {
         const expected = [operation?.type === 'expire', by?.name, by?.subject, shown].join();
         const found = authors.get(revision);
         const actual = [found?.isExpiry === true, found?.name, found?.subject, found?.note].join();
-        const mayLack = revision <= store.oldestRevision || migrates || log.hadLegacyStores;
+        const mayLack = revision <= store.oldestRevision;
         check(
           actual === expected || (found === undefined && mayLack),
           'I15: the history names the author of a revision',

@@ -29,7 +29,7 @@ export interface AdminOptions {
   readonly random: Random;
   /** Draws TTLs and overlaps. Absent if tokens never expire. */
   readonly expiries: Random | undefined;
-  /** Draws `ownLeases`, rates and declarations, which need level 7. Absent if there are none. */
+  /** Draws `ownLeases`, rates and declarations. Absent if there are none. */
   readonly teams: Random | undefined;
   readonly time: VirtualTime;
   readonly choices: Choices;
@@ -65,7 +65,7 @@ const RULES: readonly Rules[] = [
   [],
 ];
 
-/** Only the ports enforce rates. Here they change the records, and the level that is needed. */
+/** Only the ports enforce rates. Here they change the records. */
 const RATES = { ratePerSecond: 5, bytesPerSecond: 500 };
 
 const KINDS = [

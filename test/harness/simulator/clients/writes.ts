@@ -71,9 +71,8 @@ export class Writes {
     write.outcome = outcome;
     if (outcome.type === 'applied') this.#checkApplied(write, outcome, text, note);
     if (outcome.type !== 'notApplied' || outcome.reason !== 'levelTooLow') return;
-    const isOld = unknownIn('operation', write.operation, '0.1.0') === undefined;
-    if (isOld && note === undefined)
-      violate('I27: every level accepts what the first one did', text);
+    if (unknownIn('operation', write.operation) === undefined)
+      violate('I27: every level accepts what the last release does', text);
   }
 
   #checkApplied(

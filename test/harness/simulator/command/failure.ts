@@ -21,11 +21,10 @@ export function printFailure(seed: number, failure: Failure, change: WorldChange
 }
 
 /** Includes every option that the run depends on. */
-function replayCommand(seed: number, { isSwarm, minEvents, replicas, state }: WorldChange): string {
+function replayCommand(seed: number, { isSwarm, minEvents, replicas }: WorldChange): string {
   const size = replicas === undefined ? '' : ` --replicas ${replicas}`;
   const events = minEvents === undefined ? '' : ` --events ${minEvents}`;
-  const kind = state === undefined ? '' : ` --state ${state}`;
-  return `npm run simulate -- --seed ${seed}${size}${events}${kind}${isSwarm ? ' --swarm' : ''} --trace`;
+  return `npm run simulate -- --seed ${seed}${size}${events}${isSwarm ? ' --swarm' : ''} --trace`;
 }
 
 /** Prints and saves the smallest version that it finds in time. */
@@ -60,7 +59,7 @@ export function failureText({ detail, rule }: Failure): string {
 function shrunkText({ after, before, case: tried, isMinimal, runs }: Shrunk): string {
   const kinds = CHOICE_KINDS.flatMap((kind) => {
     const count = tried.kept?.[kind]?.length ?? 0;
-    return count === 0 ? [] : [`${count} ${kind}`];
+    return count === 0 ? [] : [`${count} `];
   });
   const what = isMinimal ? 'all of them are needed' : 'time ran out, so some may not be needed';
   return [

@@ -1,6 +1,6 @@
 /** The options of `npm run simulate`. */
 import { availableParallelism } from 'node:os';
-import { oneOf, wholeNumber } from '../../../../src/process/command-line/option-values.ts';
+import { wholeNumber } from '../../../../src/process/command-line/option-values.ts';
 import { positiveNumber } from './positive-number.ts';
 import {
   parseCommandLine,
@@ -19,14 +19,10 @@ version of it, shows it, and saves it under runs/simulate. docs/internals/histor
 
 Exit status: 0 if all worlds passed, 1 if one failed or none was run, 2 if an option is wrong.`;
 
-const STATE_KINDS = ['engine', 'old'] as const;
-type StateKind = (typeof STATE_KINDS)[number];
-
 /** Settings that replace what the seeds draw, for all worlds of a run. */
 export interface WorldChange {
   readonly replicas: number | undefined;
   readonly minEvents: number | undefined;
-  readonly state?: StateKind | undefined;
   readonly isSwarm?: boolean | undefined;
 }
 
@@ -69,7 +65,6 @@ const DEFAULT_SEEDS = 1_000;
 type Flags = Readonly<
   Partial<
     Record<'seeds' | 'from' | 'minutes' | 'jobs' | 'seed' | 'replicas' | 'events', number> &
-      Record<'state', StateKind> &
       Record<'save' | 'replay', string> &
       Record<'trace' | 'traceAll' | 'shrink' | 'backups' | 'swarm', boolean>
   >
@@ -77,8 +72,8 @@ type Flags = Readonly<
 
 /** The options that each kind of run accepts. */
 const UNDERSTOOD = {
-  many: ['seeds', 'from', 'minutes', 'jobs', 'replicas', 'events', 'state', 'swarm', 'no-shrink'],
-  one: ['seed', 'trace', 'trace-all', 'save', 'replicas', 'events', 'state', 'swarm', 'no-shrink'],
+  many: ['seeds', 'from', 'minutes', 'jobs', 'replicas', 'events', 'swarm', 'no-shrink'],
+  one: ['seed', 'trace', 'trace-all', 'save', 'replicas', 'events', 'swarm', 'no-shrink'],
   replay: ['replay', 'trace', 'trace-all'],
 } as const;
 
@@ -118,11 +113,6 @@ export function simulateCommand(): StrictCommand {
       'minimum number of events before the faults end (default: chosen by the seed)',
       count,
     )
-    .option(
-      '--state <kind>',
-      'engine: as in production; old: the state of level 3 (default: chosen by the seed)',
-      oneOf(STATE_KINDS),
-    )
     .option('--swarm', 'run only worlds with a random set of features (default: one seed in five)')
     .option('--backups', 'run worlds with archives, single backups and restores instead')
     .option('--no-shrink', 'do not look for a smaller version of a failure');
@@ -135,9 +125,9 @@ export function parseOptions(args: readonly string[]): RunRequest {
   const { from = 1, jobs = availableParallelism(), minutes, replay, save, seed } = flags;
   const { shrink: shrinks = true, trace = false, traceAll = false } = flags;
   const view = { isShown: traceAll || trace, isComplete: traceAll };
-  const { events, replicas, state, swarm } = flags;
-  if (swarm) command.refuseUnused((name) => ['events', 'state'].includes(name), 'with --swarm');
-  const change = { replicas, minEvents: events, state, isSwarm: swarm };
+  const { events, replicas, swarm } = flags;
+  if (swarm) command.refuseUnused((name) => name === 'events', 'with --swarm');
+  const change = { replicas, minEvents: events, isSwarm: swarm };
   const allowOnly = (names: readonly string[], when: string) =>
     command.refuseUnused((name) => !names.includes(name), when);
   if (flags.backups === true) {

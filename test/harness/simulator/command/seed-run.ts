@@ -32,15 +32,14 @@ export interface SeedReport {
 
 export function caseOf(
   seed: number,
-  { isSwarm, minEvents, replicas, state }: Partial<WorldChange> = {},
+  { isSwarm, minEvents, replicas }: Partial<WorldChange> = {},
 ): Case {
-  // A swarm world decides its own length and store.
-  const isDrawn = seed % SWARM_EVERY === 1 && minEvents === undefined && state === undefined;
+  // A swarm world decides its own length.
+  const isDrawn = seed % SWARM_EVERY === 1 && minEvents === undefined;
   return {
     seed,
     ...(replicas === undefined ? {} : { replicas }),
     ...(minEvents === undefined ? {} : { minEvents }),
-    ...(state === undefined ? {} : { plan: { keepsOldState: state === 'old' } }),
     ...(isSwarm || isDrawn ? { plan: { features: drawFeatures(seed) } } : {}),
   };
 }

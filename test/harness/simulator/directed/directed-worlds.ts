@@ -97,7 +97,6 @@ const DIRECTED_WORLDS: Readonly<Record<DirectedName, DirectedWorld>> = {
 /** The faulty phase ends before its first event, so no random fault strikes. */
 export const UNEVENTFUL = {
   events: 0,
-  keepsOldState: false,
   replicas: 3,
   strangers: 0,
   quorums: undefined,

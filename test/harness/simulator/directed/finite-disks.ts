@@ -26,13 +26,10 @@ export const FINITE_DISKS: DirectedWorld = {
   plan: {
     ...ONE_VERSION,
     ...NO_TOKENS,
-    keepsOldState: false,
-    movesWithinMs: 0,
     history: {
       historyMs: UNBOUNDED,
       historyRevisions: UNBOUNDED,
       historyBytes: UNBOUNDED,
-      changeListBytes: UNBOUNDED,
     },
     engine: {
       segmentBytes: 100_000,

@@ -23,7 +23,6 @@ import {
 } from '../../../../src/storage/database/storage-error.ts';
 import { MAX_EPOCH, slotKey, slotOfKey } from '../../../../src/storage/log/log-records.ts';
 import { MemoryWitness } from '../../memory-storage/memory-witness.ts';
-import { META_KEY } from '../../../../src/storage/state/state-meta.ts';
 import type { Choices } from '../choices.ts';
 import { check } from '../ghost/invariant.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -33,7 +32,7 @@ import type { VirtualTime } from '../time/virtual-time.ts';
 import { damageFile, type FileDamage } from './file-damage.ts';
 import { misplaceRecord } from './misplaced-record.ts';
 import { StateTraffic } from './state-traffic.ts';
-import { appliedIn, engineIn, manifestIn } from './stored-state.ts';
+import { appliedIn, engineIn } from './stored-state.ts';
 
 /** The duration of an operation on a healed disk. */
 const CALM_MS = 0.5;
@@ -88,7 +87,7 @@ export class SimulatedDisk {
   readonly #random: Random;
   /** Only for damage during a transfer, so that other draws stay the same. */
   readonly #stagedRandom: Random;
-  /** Only for files, which a world with the old state does not have. */
+  /** Only for files. */
   readonly #filesRandom: Random;
   /** Scales the plan's duration and slowness. */
   readonly #share: number;
@@ -198,10 +197,9 @@ export class SimulatedDisk {
 
   /** The process is gone, and with `power`, unsynced data too. */
   crash(kind: CrashKind): void {
-    const { choices, plan, probes } = this.#options;
+    const { choices, plan } = this.#options;
     const random = this.#random;
     this.traffic.crash();
-    if (manifestIn(this.#state)?.progress !== undefined) probes.reached('crashMidMove');
     this.#queue = [];
     this.#busyUntilMs = 0;
     const survives = ({ state }: { readonly state: string }): boolean => {
@@ -231,7 +229,7 @@ export class SimulatedDisk {
    * the whole is read.
    */
   #damageWritten(staged: StagedDatabase): void {
-    if (this.isCalm || staged.get(META_KEY) !== undefined || engineIn(staged) !== undefined) return;
+    if (this.isCalm || engineIn(staged) !== undefined) return;
     this.#flipStaged(this.#stagedRandom, DAMAGED_WRITES * this.#options.plan.flippedStaging);
   }
 

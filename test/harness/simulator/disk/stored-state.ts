@@ -3,7 +3,6 @@ import type { Slot } from '../../../../src/paxos/command.ts';
 import type { Database } from '../../../../src/storage/database/database.ts';
 import { caught } from '../../../../src/storage/database/storage-error.ts';
 import { type Manifest, readManifest } from '../../../../src/storage/engine/manifest.ts';
-import { META_KEY, parseMeta } from '../../../../src/storage/state/state-meta.ts';
 
 type Records = Pick<Database, 'get'>;
 
@@ -19,10 +18,7 @@ export function engineIn(records: Records): Manifest | undefined {
   return manifest?.progress === undefined ? manifest : undefined;
 }
 
-/** The slot of the state of either kind; 0 if it is missing or damaged. */
+/** The slot of the state; 0 if it is missing or damaged. */
 export function appliedIn(records: Records): Slot {
-  const stored = records.get(META_KEY);
-  const old = stored === undefined ? undefined : caught(() => parseMeta(stored));
-  const found = engineIn(records) ?? old;
-  return found === undefined || found instanceof Error ? 0 : found.meta.appliedUpTo;
+  return engineIn(records)?.meta.appliedUpTo ?? 0;
 }

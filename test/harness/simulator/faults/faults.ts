@@ -190,7 +190,7 @@ export class Faults {
   }
 
   #startStateFaults(): void {
-    const { plan, probes, replicas, streams, time } = this.#options;
+    const { plan, probes, replicas, streams } = this.#options;
     this.#every('stateCut', plan.stateCutEveryMs, (random, replica) => {
       const writes = random.between(1, CUT_WRITES);
       const again = random.chance(CUT_AGAIN) ? random.between(1, START_WRITES) : undefined;
@@ -217,12 +217,6 @@ export class Faults {
     for (const replica of plan.crashEveryMs > 0 ? replicas : []) {
       const random = streams.of(`install ${replica.id}`);
       replica.onInstalled = () => this.#crashInInstall(random, replica);
-    }
-    for (const replica of plan.movesWithinMs > 0 ? replicas : []) {
-      time.after(streams.of(`move ${replica.id}`).next() * plan.movesWithinMs, () => {
-        replica.keepsOldState = false;
-        if (!this.#isCalm && replica.isUp) this.#crash(replica, 'kill', 0);
-      });
     }
   }
 

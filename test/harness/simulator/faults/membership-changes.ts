@@ -1,8 +1,6 @@
 /** An operator sends membership orders to any replica while faults strike. */
 import type { Host } from '../../../../src/host/host.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
-import { FOLLOWER_LEASES } from '../../../../src/levels/gates.ts';
-import { levelOf } from '../../../../src/paxos/cluster-level.ts';
 import { majorities, type Membership, namesHolders } from '../../../../src/paxos/membership.ts';
 import type { Replica } from '../../../../src/replica/replica.ts';
 import type {
@@ -192,7 +190,7 @@ export function drawHolders(
   return () => {
     for (const replica of replicas.flatMap(({ host }) => host?.replica ?? [])) {
       const { membership, role } = replica.core;
-      if (role.name !== 'leader' || levelOf(membership) < FOLLOWER_LEASES) continue;
+      if (role.name !== 'leader') continue;
       if (namesHolders(membership) && !isDue) continue;
       const members = membership.members.map((before) => {
         const { readLeaseMs: _, ...member } = before;

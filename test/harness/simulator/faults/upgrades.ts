@@ -10,6 +10,7 @@ import type { Ghost } from '../ghost/ghost.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Probes } from '../probes/probes.ts';
 import type { Random, RandomStreams } from '../random.ts';
+import { RELEASED_VERSION } from '../replica/released-shapes.ts';
 import { NEW_VERSION, type SimulatedReplica } from '../replica/simulated-replica.ts';
 import { isReady } from '../replica/replica-status.ts';
 
@@ -48,7 +49,7 @@ export class Upgrades {
     const one = random.between(1, plan.replicas);
     for (const replica of replicas) {
       const isMeant = random.chance(plan.oldShare) || replica.id === one;
-      if (isMeant) replica.version = plan.oldVersion;
+      if (isMeant) replica.version = RELEASED_VERSION;
     }
   }
 
@@ -63,10 +64,10 @@ export class Upgrades {
   }
 
   #change(replica: SimulatedReplica, awayMs: number): void {
-    const { plan, probes, startAfter } = this.#options;
+    const { probes, startAfter } = this.#options;
     if (!isOld(replica) && !this.#mayGoBack()) return;
     replica.crash('kill');
-    replica.version = isOld(replica) ? NEW_VERSION : plan.oldVersion;
+    replica.version = isOld(replica) ? NEW_VERSION : RELEASED_VERSION;
     probes.reached(isOld(replica) ? 'wentBack' : 'upgraded');
     startAfter(awayMs, replica);
   }

@@ -22,7 +22,7 @@ import { leaseAnswered } from '../probes/client-probes.ts';
 import { extendedAnswered } from '../probes/extended-probes.ts';
 import type { Probes } from '../probes/probes.ts';
 import { quotaAnswered } from '../probes/quota-probes.ts';
-import { RELEASED_VERSIONS, unknownIn } from '../replica/released-shapes.ts';
+import { RELEASED_LEVEL, unknownIn } from '../replica/released-shapes.ts';
 import type { ModelAccess } from './model/access-model.ts';
 import { type ContentHash, EMPTY_HASH } from './model/content-hash.ts';
 import { violate } from './invariant.ts';
@@ -159,11 +159,6 @@ export class ChosenLog {
   madeIn(after: number, upTo: number): readonly RevisionOfSlot[] {
     const all = this.#results.flatMap(({ revisions }) => revisions);
     return all.filter(({ revision }) => revision > after && revision <= upTo);
-  }
-
-  /** Whether a replica may apply slots of any level to a legacy store, while that migrates. */
-  get hadLegacyStores(): boolean {
-    return this.#firstLevel() < 4;
   }
 
   /** I23: the changes above the revision `after`, up to another revision that exists, in order. */
@@ -348,12 +343,10 @@ export class ChosenLog {
     return hasOwners && by ? this.model.access.state.tokens.get(by.name) : undefined;
   }
 
-  /** I27: a member may run the version that brought the level. At level 1, 0.2.0 is checked. */
+  /** I27: a member may run the version that brought the level. */
   #checkLevel(command: ClientCommand, slot: Slot): void {
-    const level = this.#level ?? this.#firstLevel();
-    const version = RELEASED_VERSIONS[Math.max(level, 2) - 1];
-    if (version === undefined) return;
-    const unknown = unknownIn('clientCommand', command, version);
+    if ((this.#level ?? this.#firstLevel()) > RELEASED_LEVEL) return;
+    const unknown = unknownIn('clientCommand', command);
     if (unknown === undefined) return;
     violate('I27: the log holds only what its level allows', `${unknown} in slot ${slot}`);
   }

@@ -17,11 +17,6 @@ import { type RecordSum, RecordSums } from './model/record-sums.ts';
 
 /** More than the header and the links of any record in a simulated world. */
 const HEADER_BYTES = 48;
-const ENGINE_HASH_DIGITS = 16;
-
-export function isEngine({ hash }: Pick<State, 'hash'>): boolean {
-  return hash.length === ENGINE_HASH_DIGITS;
-}
 
 export class EngineFiles {
   readonly sums = new RecordSums();
@@ -41,7 +36,6 @@ export class EngineFiles {
   watch(id: ReplicaId, store: State, database: MemoryDatabase, isDamaged: () => boolean): void {
     let before = manifestIn(database);
     if (this.#cleaning.delete(id)) this.#probes.reached('crashMidCleaning');
-    if (before?.progress !== undefined) this.#probes.reached('moveResumed');
     if (before?.checkpoint.bytes) this.#probes.reached('checkpointLoaded');
     this.#watchCuts(store);
     let isInSlot = false;
@@ -54,9 +48,7 @@ export class EngineFiles {
     const flush = store.flush.bind(store);
     store.flush = (done) => {
       const mayWriteAhead = isInSlot && store.appliedUpTo === store.durablyApplied;
-      const isOnlyMoved =
-        isEngine(store) && store.pendingBytes > 0 && store.revision === before?.meta.revision;
-      const wasOld = !isEngine(store);
+      const isOnlyMoved = store.pendingBytes > 0 && store.revision === before?.meta.revision;
       if (isOnlyMoved) this.#cleaning.add(id);
       flush((error) => {
         this.#cleaning.delete(id);
@@ -65,7 +57,6 @@ export class EngineFiles {
         if (manifest !== undefined)
           this.#check(`replica ${id}`, store, manifest, database.files.sizes, mayWriteAhead);
         if (manifest !== undefined && isOnlyMoved) this.#probes.reached('recordMoved');
-        if (manifest !== undefined && wasOld) this.#probes.reached('stateMoved');
         before = manifestIn(database);
         done(error);
       });

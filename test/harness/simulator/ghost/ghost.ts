@@ -41,7 +41,7 @@ import { Silence } from './silence.ts';
 
 export interface GhostOptions {
   readonly limits?: ReplicaLimits;
-  /** Absent if all replicas keep the old state. */
+  /** If absent, the engine's files are not checked. */
   readonly engine?: Plan['engine'] | undefined;
   /** What the fastest clock that this world allows would show. */
   readonly fastestMs?: () => number;
@@ -239,7 +239,6 @@ export class Ghost {
     const applySteps = store.applySteps.bind(store);
     const applied = (slot: Slot): void => {
       this.#states.afterApply(id, store);
-      if (this.#states.hasHashesOfTwoKinds(slot)) this.#probes.reached('hashesOfTwoKinds');
       this.#checkTime(slot);
       this.#trace.applied(id, slot);
       this.#onApplied(id, slot);

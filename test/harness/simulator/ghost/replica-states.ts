@@ -30,7 +30,6 @@ import {
   plus,
 } from './model/content-hash.ts';
 import { areSameQuotas } from './model/quota-model.ts';
-import { isEngine } from './engine-files.ts';
 import { violate } from './invariant.ts';
 import { rankOf } from './ranks.ts';
 import { SoundState } from './sound-state.ts';
@@ -60,8 +59,8 @@ export class ReplicaStates {
   readonly #whole: WholeLog;
   readonly #damagedLogs = new Set<ReplicaId>();
   readonly #states = new Map<ReplicaId, ReplicaState>();
-  /** The product's own hash of each kind of state, as first seen after each slot. */
-  readonly #hashes = { old: new Map<Slot, string>(), engine: new Map<Slot, string>() };
+  /** The product's own hash, as first seen after each slot. */
+  readonly #hashes = new Map<Slot, string>();
   readonly #systemKeys = new Set<string>();
   /** The hash of the system items, as first seen after each slot. */
   readonly #systems = new Map<Slot, ContentHash>();
@@ -76,10 +75,6 @@ export class ReplicaStates {
   /** The highest slot that any replica ever applied. */
   get highestApplied(): Slot {
     return this.#highestApplied;
-  }
-
-  hasHashesOfTwoKinds(slot: Slot): boolean {
-    return this.#hashes.old.has(slot) && this.#hashes.engine.has(slot);
   }
 
   appliedUpTo(id: ReplicaId): Slot {
@@ -129,9 +124,8 @@ export class ReplicaStates {
 
   /** I12: the hash that replicas exchange depends only on the content. */
   #checkHash(id: ReplicaId, { appliedUpTo, hash }: State): void {
-    const hashes = isEngine({ hash }) ? this.#hashes.engine : this.#hashes.old;
-    const first = hashes.get(appliedUpTo);
-    if (first === undefined) hashes.set(appliedUpTo, hash);
+    const first = this.#hashes.get(appliedUpTo);
+    if (first === undefined) this.#hashes.set(appliedUpTo, hash);
     else if (first !== hash)
       violate('I12: all replicas have the same state hash after a slot', where(id, appliedUpTo));
   }

@@ -12,15 +12,6 @@ import { isOld } from '../faults/upgrades.ts';
 import type { HealedWorld } from './healed-world.ts';
 
 const AGAIN_TICKS = 10;
-const PROBES = {
-  '0.1.0': 'upgradeFinished',
-  '0.2.0': 'upgradeFromLevel2',
-  '0.3.0': 'upgradeFromLevel3',
-  '0.4.0': 'upgradeFromLevel4',
-  '0.5.0': 'upgradeFromLevel5',
-  '0.6.0': 'upgradeFromLevel6',
-  '0.7.0': 'upgradeFromLevel7',
-} as const;
 
 /** `withinMs`: for each step. */
 export function upgradeAll(world: HealedWorld, withinMs: number): void {
@@ -44,7 +35,7 @@ export function upgradeAll(world: HealedWorld, withinMs: number): void {
   const areRaised = (): boolean => levels().every((level) => level === NEWEST_LEVEL) && areWell();
   runUntil(world, areRaised, withinMs);
   check(areRaised(), 'L2: all members continue at the new level', levels().join(', '));
-  probes.reached(PROBES[plan.oldVersion]);
+  probes.reached('upgradeFinished');
 }
 
 /** Sends the order to an upgraded replica while a member still runs the old version. */

@@ -9,7 +9,6 @@ import {
   drawLeases,
   drawLimits,
   drawIdempotencyLimits,
-  UNBOUNDED,
 } from './replica-limits.ts';
 import {
   NO_LEASES,
@@ -19,7 +18,7 @@ import {
   NOT_EXTENDED,
   ONE_VERSION,
 } from './special-worlds.ts';
-import { OLD_STATE } from './state-worlds.ts';
+import { PLAIN_STATE } from './state-worlds.ts';
 import {
   type LeasePlan,
   type MisplacedPlan,
@@ -43,9 +42,6 @@ const LARGE_EVENTS = 20_000;
 /** When the faulty phase ends, in events. */
 const SMALL_EVENTS = [1_000, 1_000, 1_500, 2_000, 3_000, 5_000] as const;
 const PACES = [0.5, 1, 1, 1, 1, 2, 5, 10, 40] as const;
-
-/** All items, those with a longer value, or none. */
-const LONG_ITEM_BYTES = [1, 40, UNBOUNDED] as const;
 
 export function drawPlan(random: Random, options: PlanOptions = {}): Plan {
   const size = options.replicas ?? random.pick([1, 2, 3, 3, 3, 3, 4, 5, 5]);
@@ -72,7 +68,7 @@ export function drawPlan(random: Random, options: PlanOptions = {}): Plan {
     ...ONE_VERSION,
     ...NO_TOKENS,
     ...NOT_EXTENDED,
-    ...OLD_STATE,
+    ...PLAIN_STATE,
     stopEveryMs: 0,
     orderEveryMs: 0,
     strangers: 0,
@@ -81,8 +77,6 @@ export function drawPlan(random: Random, options: PlanOptions = {}): Plan {
     leaseClients: 0,
     ttlsMs: [],
     history: ALL_HISTORY,
-    // Not drawn, so that the draws stay the same.
-    longItemBytes: LONG_ITEM_BYTES[small % LONG_ITEM_BYTES.length] ?? UNBOUNDED,
   };
   const patienceMs = plan.limits.core.leaderTimeoutTicks * plan.limits.tickMs;
   // Drawn last, so that the draws above stay the same.
@@ -95,13 +89,12 @@ export function drawPlan(random: Random, options: PlanOptions = {}): Plan {
   const stopping = random.chance(0.2) ? drawStops(random, pace) : {};
   const damagedChunk = random.chance(0.15) ? 0.05 : 0;
   const watchers = random.pick([0, 1, 2, 3]);
-  const kept = drawHistory(random, pace);
+  const history = drawHistory(random, pace);
   const watchesPerTurn = random.pick([1, 64]);
   const idempotency = drawIdempotencyLimits(random, pace);
   const leases = drawLeases(random, pace);
   const openBytes = random.chance(0.1) ? random.pick([1, 300]) : plan.limits.core.openBytes;
   const core = { ...plan.limits.core, openBytes };
-  const history = { ...kept, changeListBytes: random.pick([1, 60, UNBOUNDED]) };
   const limits = { ...compacting.limits, watchesPerTurn, idempotency, leases: leases.limits, core };
   const { leaseClients, ttlsMs } = leases;
   const clients = { watchers, leaseClients, ttlsMs };

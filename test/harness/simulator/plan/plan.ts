@@ -8,7 +8,6 @@ import type { QuorumSizes } from '../../../../src/paxos/membership.ts';
 import type { ReplicaLimits } from '../../../../src/replica/limits.ts';
 import type { EngineOptions } from '../../../../src/storage/engine/open-engine.ts';
 import type { StateOptions } from '../../../../src/storage/state/state-options.ts';
-import type { ReleasedVersion } from '../replica/released-shapes.ts';
 import type { Feature } from '../swarm/features.ts';
 
 export interface Plan
@@ -99,11 +98,7 @@ export interface Plan
   readonly endsInChain: boolean;
   readonly limits: ReplicaLimits;
   /** How much superseded history is kept. */
-  readonly history: Required<
-    Pick<StateOptions, 'historyMs' | 'historyRevisions' | 'historyBytes' | 'changeListBytes'>
-  >;
-  /** Items whose record has at least this size have two (storage/state/long-items.ts). */
-  readonly longItemBytes: number;
+  readonly history: Required<Pick<StateOptions, 'historyMs' | 'historyRevisions' | 'historyBytes'>>;
   /** Whether messages travel as the bytes of real frames. */
   readonly framed: boolean;
   /** Takes the place of the random faults (`directed/`). */
@@ -208,11 +203,10 @@ export interface TurnoverPlan {
 }
 
 /**
- * Replicas of two versions work together: some or all start with a released version, are upgraded while
+ * Replicas of two versions work together: some or all start with the last release, are upgraded while
  * faults strike, and may be downgraded again (`faults/upgrades.ts`).
  */
 export interface VersionPlan {
-  readonly oldVersion: ReleasedVersion;
   /** The share of replicas that start with the old version. 0: none. */
   readonly oldShare: number;
   /** The mean time between two changes of a version. 0: never. */
@@ -240,7 +234,7 @@ export interface TokenPlan {
   readonly hasTeams?: boolean;
 }
 
-/** Some clients use the operations of level 3 (`clients/extended-client.ts`). */
+/** Some clients use the operations of etcd's clients (`clients/extended-client.ts`). */
 export interface ExtendedPlan {
   /** If there are any, watchers also watch ranges, and begin below compactions. */
   readonly extendedClients: number;
@@ -250,24 +244,12 @@ export interface ExtendedPlan {
   readonly quotasEveryMs?: number;
 }
 
-/** The kind of state, and the faults of its files (`state-worlds.ts`). */
+/** The engine's sizes, and the faults of its files (`state-worlds.ts`). */
 export interface StatePlan {
-  /**
-   * Whether the replicas keep the old state at every level. Otherwise they do as in production:
-   * they have the engine at level 4, and move an old state into it.
-   */
-  readonly keepsOldState: boolean;
   readonly engine: Required<
     Omit<EngineOptions, 'recentSpans' | 'deletionBytes' | 'firstLevel'> &
       Pick<StateOptions, 'cacheBytes'>
   >;
-  /** How much of an old state one flush moves into the engine. */
-  readonly moveStepBytes: number;
-  /**
-   * Each replica keeps the old state until a restart within this time, so that even a cluster that
-   * was founded at level 4 has states of both kinds, and moves them. 0: none does.
-   */
-  readonly movesWithinMs: number;
   /** The mean time between two crashes during one of the next few writes of a state. 0: never. */
   readonly stateCutEveryMs: number;
   /** Permanent damage to a segment or a checkpoint (`disk/file-damage.ts`). */

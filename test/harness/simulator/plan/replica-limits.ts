@@ -81,7 +81,6 @@ export const ALL_HISTORY: Plan['history'] = {
   historyMs: UNBOUNDED,
   historyRevisions: UNBOUNDED,
   historyBytes: UNBOUNDED,
-  changeListBytes: UNBOUNDED,
 };
 
 export function keepsAllHistory(history: Plan['history']): boolean {

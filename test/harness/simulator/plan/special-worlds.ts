@@ -1,12 +1,11 @@
 /**
  * Special worlds: some use read leases, misplace records on disks, let nearly all replicas rejoin,
- * run two versions, ask clients for tokens, or use the operations of level 3. Each kind is drawn
+ * run two versions, ask clients for tokens, or use the operations of etcd. Each kind is drawn
  * from its own random stream, so that the other worlds stay as they are.
  */
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { ReplicaLimits } from '../../../../src/replica/limits.ts';
 import type { Random } from '../random.ts';
-import { RELEASED_VERSIONS } from '../replica/released-shapes.ts';
 import type {
   Plan,
   LeasePlan,
@@ -174,7 +173,6 @@ export function withTurnover(random: Random, plan: Plan): Plan {
 }
 
 export const ONE_VERSION: VersionPlan = {
-  oldVersion: '0.1.0',
   oldShare: 0,
   upgradeEveryMs: 0,
   goesBack: false,
@@ -193,7 +191,6 @@ export function withVersions(random: Random, plan: Plan): Plan {
   if (!random.chance(OF_TWO_VERSIONS)) return plan;
   return {
     ...plan,
-    oldVersion: random.pick(RELEASED_VERSIONS),
     oldShare,
     upgradeEveryMs,
     goesBack,
@@ -231,15 +228,14 @@ export function withTokens(random: Random, plan: Plan): Plan {
 
 export const NOT_EXTENDED: ExtendedPlan = { extendedClients: 0, watchersStartOver: false };
 
-/** The share of worlds, and of those with two versions, in which the level matters. */
+/** The share of worlds. */
 const EXTENDED = 0.25;
-const EXTENDED_OF_TWO_VERSIONS = 0.7;
 /** Ranges need a few keys. */
 const MIN_EXTENDED_KEYS = 3;
 const MAX_EXTENDED_KEYS = 6;
 
 export function withExtended(random: Random, plan: Plan): Plan {
-  if (!random.chance(plan.oldShare > 0 ? EXTENDED_OF_TWO_VERSIONS : EXTENDED)) return plan;
+  if (!random.chance(EXTENDED)) return plan;
   const keys = random.between(MIN_EXTENDED_KEYS, MAX_EXTENDED_KEYS);
   const extendedClients = random.between(1, 3);
   return { ...plan, keys, extendedClients, watchersStartOver: random.chance(0.3) };

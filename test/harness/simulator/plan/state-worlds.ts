@@ -1,20 +1,12 @@
-/**
- * Which state the replicas have, how small its parts are, and what goes wrong with its files. All of
- * it is drawn from a stream of its own, so a world with the old state does not depend on it.
- */
+/** How small the parts of the replicas' engines are, and what goes wrong with their files. */
 import type { Random } from '../random.ts';
 import type { Plan, StatePlan } from './plan.ts';
 import { UNBOUNDED } from './replica-limits.ts';
 
-/** A world with this plan is the same whatever else this file draws. */
-export const ON_OLD_STATE = { keepsOldState: true } as const;
-export const ON_ENGINE = { keepsOldState: false } as const;
-
 /** More than most worlds write. The engine sets memory of this size aside. */
 const LARGE_BYTES = 50_000;
 
-export const OLD_STATE: StatePlan = {
-  ...ON_OLD_STATE,
+export const PLAIN_STATE: StatePlan = {
   engine: {
     segmentBytes: LARGE_BYTES,
     checkpointBytes: UNBOUNDED,
@@ -23,23 +15,16 @@ export const OLD_STATE: StatePlan = {
     pageEntries: 100,
     cacheBytes: LARGE_BYTES,
   },
-  moveStepBytes: UNBOUNDED,
-  movesWithinMs: 0,
   stateCutEveryMs: 0,
   damagedFileEveryMs: 0,
   lateFiles: 0,
   queryEveryMs: 0,
 };
 
-/** Shares of the worlds. Those with the old state stand for clusters below level 4. */
-const WITH_OLD_STATE = 0.1;
-const WITH_LATE_MOVE = 0.25;
+/** The share of worlds. */
 const WITH_BUSY_ENGINE = 0.4;
 
-/** `keepsOldState` replaces what is drawn. */
-export function withState(random: Random, plan: Plan, keepsOldState?: boolean): Plan {
-  const isDrawnOld = random.chance(WITH_OLD_STATE);
-  if (keepsOldState ?? isDrawnOld) return plan;
+export function withState(random: Random, plan: Plan): Plan {
   const { thinkMs } = plan;
   const often = (probability: number, low: number, high: number): number =>
     random.chance(probability) ? random.between(low, high) * thinkMs : 0;
@@ -48,10 +33,7 @@ export function withState(random: Random, plan: Plan, keepsOldState?: boolean): 
   const isSteady = plan.orderEveryMs === 0 && !isTurning;
   const drawn: Plan = {
     ...plan,
-    keepsOldState: false,
     engine: drawEngine(random),
-    moveStepBytes: random.pick([1, 300, UNBOUNDED]),
-    movesWithinMs: isTurning ? 0 : often(WITH_LATE_MOVE, 5, 40),
     stateCutEveryMs: isTurning ? 0 : often(0.6, 3, 20),
     damagedFileEveryMs: isSteady ? often(0.35, 3, 30) : 0,
     lateFiles: random.pick([0, 0.05, 0.3]),

@@ -11,7 +11,7 @@ import type {
 import type { Page } from '../../../../src/storage/state/state.ts';
 import type { ProbeName, Probes } from './probes.ts';
 
-const REFUSALS: { readonly [Reason in NotDoneReason]: ProbeName } = {
+const REFUSALS: { readonly [Reason in NotDoneReason]?: ProbeName } = {
   noLeader: 'refusedNoLeader',
   overloaded: 'requestsFull',
   deadline: 'deadlineBeforeProposal',
@@ -22,8 +22,6 @@ const REFUSALS: { readonly [Reason in NotDoneReason]: ProbeName } = {
   // No plan limits the memory.
   memoryFull: 'refusedDiskFull',
   responsesFull: 'onceFull',
-  levelTooLow: 'refusedLevel',
-  longKey: 'refusedLevel',
 };
 
 export function writeAnswered(probes: Probes, outcome: WriteOutcome): void {
@@ -38,12 +36,17 @@ export function writeAnswered(probes: Probes, outcome: WriteOutcome): void {
       return undefined;
     }
     case 'notApplied':
-      return probes.reached(REFUSALS[outcome.reason]);
+      return refused(probes, outcome.reason);
     case 'unknown':
       return probes.reached(unknownProbe(outcome.reason));
     default:
       return unreachable(outcome);
   }
+}
+
+function refused(probes: Probes, reason: NotDoneReason): void {
+  const probe = REFUSALS[reason];
+  if (probe !== undefined) probes.reached(probe);
 }
 
 function unknownProbe(reason: Extract<WriteOutcome, { type: 'unknown' }>['reason']): ProbeName {
@@ -72,7 +75,7 @@ export function readAnswered(
   if (grant.type === 'granted') return;
   if (grant.reason === 'overloaded') probes.reached('readsFull');
   else if (grant.reason === 'deadline') probes.reached('readDeadline');
-  else probes.reached(REFUSALS[grant.reason]);
+  else refused(probes, grant.reason);
 }
 
 export function pageAnswered(probes: Probes, page: Page, isOld: boolean): void {

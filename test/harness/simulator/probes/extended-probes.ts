@@ -1,4 +1,4 @@
-/** Probes for the operations of level 3, by the answers of the model. */
+/** Probes for the operations of etcd's clients, by the answers of the model. */
 import type { ActionResult, KeptAnswer } from '../../../../src/kv/answer.ts';
 import type { Operation } from '../../../../src/kv/operation.ts';
 import type { Action, Transaction } from '../../../../src/kv/transactions/transaction.ts';

@@ -181,7 +181,6 @@ export const PROBES = {
   refusedNoLeader: 'a request was refused because there is no leader',
   refusedNotReady: 'a request was refused because its replica is not ready',
   refusedRemoved: 'a request was refused because its replica was removed from the cluster',
-  refusedLevel: 'a request was refused because the level of the cluster is too low for it',
   unauthorized: 'a request was refused because its replica does not know the token',
   forbidden: 'a write was refused when it was applied because its token lacks the right',
   foreignLease: 'a write was refused because its lease is not of its token',
@@ -195,7 +194,7 @@ export const PROBES = {
   localReadBehindByAge: 'a local read was older than that, and reported its age',
   oldPageRead: 'a page was read at an older revision',
   pageCutShort: 'a page ended before its range',
-  // The operations of level 3
+  // The operations for etcd's clients
   innerGuardFailed: 'a guard of an inner transaction failed',
   innerAfterWrite: 'an inner transaction had a guard on a key that an earlier action wrote',
   rangeGuardFailed: 'a guard on a range failed',
@@ -266,13 +265,7 @@ export const PROBES = {
   wentBack: 'a replica was downgraded to the old version',
   levelRefused: 'the level was not raised because not all members know the new one',
   levelRaised: 'an operator raised the level while faults struck',
-  upgradeFinished: 'all replicas were upgraded from 0.1.0 at the end, and the level was raised',
-  upgradeFromLevel2: 'all replicas were upgraded from 0.2.0 at the end, and the level was raised',
-  upgradeFromLevel3: 'all replicas were upgraded from 0.3.0 at the end, and the level was raised',
-  upgradeFromLevel4: 'all replicas were upgraded from 0.4.0 at the end, and the level was raised',
-  upgradeFromLevel5: 'all replicas were upgraded from 0.5.0 at the end, and the level was raised',
-  upgradeFromLevel6: 'all replicas were upgraded from 0.6.0 at the end, and the level was raised',
-  upgradeFromLevel7: 'all replicas were upgraded from 0.7.0 at the end, and the level was raised',
+  upgradeFinished: 'all replicas were upgraded at the end, and the level was raised',
   faultMisplacedRecord: 'a record of a log was written to the wrong place',
   removedAsked: 'a client sent a request to a replica that knew of its removal',
   // Compaction
@@ -305,7 +298,7 @@ export const PROBES = {
   joinsByState: 'a new member started with the state of a peer',
   crashMidInstall: 'a replica crashed while it installed a snapshot',
   stateBelowFloor: 'a state ended below the start of its own log after a restart',
-  // The engine, and the move into it
+  // The engine
   segmentWritten: 'records were appended to a segment',
   checkpointWritten: 'a piece of a checkpoint was written',
   checkpointLoaded: 'a start loaded a checkpoint',
@@ -320,12 +313,7 @@ export const PROBES = {
   crashMidCleaning: 'a replica crashed before the items that it had moved were durable',
   crashMidSegmentRemoval: 'a replica crashed while it removed a segment',
   crashMidTornEnd: 'a replica crashed while it cut off a torn end',
-  stateMoved: 'an old state was moved into the engine',
-  crashMidMove: 'a replica crashed while it moved its state',
-  moveHeldUp: 'a move had to wait for room, or to start over',
-  moveResumed: 'a start found a move that was not complete',
-  maintenanceEnded: 'a state finished its move or its maintenance in a healed cluster',
-  hashesOfTwoKinds: 'a slot was applied to both an old state and an engine',
+  maintenanceEnded: 'a state finished its maintenance in a healed cluster',
   faultDamagedFile: 'a segment or a checkpoint was damaged',
   // Faults that last while a core heals
   lastingCrash: 'a replica stayed down',

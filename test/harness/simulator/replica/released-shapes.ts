@@ -1,50 +1,45 @@
 /**
- * What the released versions know, field by field. Each refuses a message, command or record with
- * any other field. These lists never change, and later additions do not belong in them.
+ * What the last release knows, field by field. It refuses a message, command or record with any
+ * other field. Later additions do not belong in this list until they are released.
  *
  * Each line is one shape: where it occurs (the name of the field that holds it), its `type` if it
  * has one, and its other members. Those with a question mark are optional.
  */
-export const RELEASED_VERSIONS = [
-  '0.1.0',
-  '0.2.0',
-  '0.3.0',
-  '0.4.0',
-  '0.5.0',
-  '0.6.0',
-  '0.7.0',
-] as const;
-export type ReleasedVersion = (typeof RELEASED_VERSIONS)[number];
+export const RELEASED_VERSION = '0.8.0';
+export const RELEASED_LEVEL = 8;
 
-/** Version 0.1.0. */
 const SHAPES = `
 message checkCampaign: epoch ballot
 message campaignChecked: epoch ballot granted promised
 message prepare: epoch ballot from succeeds? part?
 message promise: epoch ballot chosenUpTo part parts accepted
-message accept: epoch ballot slot command chosenUpTo
+message accept: epoch ballot slot command chosenUpTo learners? holders?
 message accepted: epoch ballot slot
 message rejected: epoch ballot promised
-message heartbeat: epoch ballot beat chosenUpTo sentAtMs? fresh?
-message heard: epoch ballot beat nonce lease?
+message heartbeat: epoch ballot beat chosenUpTo sentAtMs? fresh? timeMs? grant?
+message heard: epoch ballot beat nonce lease? wantsLease?
 message confirmLeader: epoch ballot nonce
 message leaderConfirmed: epoch ballot nonce
-message readIndex: epoch nonce
-message readIndexed: epoch ballot nonce readIndex?
+message readIndex: epoch nonce promised?
+message readIndexed: epoch ballot nonce readIndex? chosenUpTo?
 message handOver: epoch ballot to
-message takeOver: epoch ballot chosenUpTo
-message status: epoch promised chosenUpTo appliedUpTo stateHash revision floor version suspect disk known
+message takeOver: epoch ballot chosenUpTo proposedUpTo?
+message status: epoch promised chosenUpTo appliedUpTo stateHash revision floor version suspect disk known memory? slowDiskMs? responseMemory? subscribed? roundTripMs? holdsLease? watched?
 message epochEnded: epoch slot
-message forward: id ballot command remainingMs trace?
-message forwarded: id outcome trace?
+message forward: id ballot command remainingMs trace? epoch?
+message forwarded: id outcome trace? stamp?
 message trace: ballot slot
 message traced: ballot slot heldUs
 message introduce: incarnation to?
 message genesis: membership
 message genesisStored: clusterId
 message genesisRefused: clusterId reason
+message announce: epoch ballot chosenUpTo
+message confirmRead: epoch ballot nonce
+message readConfirmed: epoch ballot nonce bound?
+message leaseReturned: epoch firstNonce lastNonce
 
-knownWrites: sequence witnessed
+knownWrites: sequence witnessed history?
 ballot: round leader
 promised: round leader
 succeeds: round leader
@@ -58,18 +53,18 @@ trace: slot epoch ballot commands proposedUs sync? accepted chosenUs? appliedUs?
 sync: startedUs durableUs
 forwarded: by waitedUs roundTripUs
 
-command batch: timeMs bytes
+command batch: timeMs bytes ballot?
 command noop: timeMs ballot
 command stop: timeMs membership
-membership: clusterId epoch members quorums
-members: id incarnation role peerUrl clientUrl replaces?
+membership: clusterId epoch members quorums level? intendedQuorums?
+members: id incarnation role peerUrl clientUrl replaces? readLeaseMs? priority?
 quorums: phase1 phase2
 
 request chosen: epoch from maxBytes
-answer chosenSlots: chosenUpTo proposals
+answer chosenSlots: chosenUpTo proposals lineage?
 answer trimmed: floor
 request snapshot: epoch above id index after maxBytes
-answer snapshotChunk: id slot index records digest totals?
+answer snapshotChunk: id slot index records digest totals? expectedBytes?
 answer snapshotGone:
 answer snapshotBehind: appliedUpTo
 totals: records bytes
@@ -84,13 +79,17 @@ order replace: id by address
 order readmit: id from to
 order move: id address
 order quorums: quorums
+order level: level
+order: by descending
+order readLease: id readLeaseMs
+order priority: id priority
 address: peerUrl clientUrl
 answer planned: report
 answer changed: report
-answer refused: reason
+answer refused: reason reasonCode?
 answer notApplied: reason
 answer unknown: reason
-report: epoch before after warnings
+report: epoch before after warnings warningCodes?
 before: voters nonVoting quorums reachable tolerates
 after: voters nonVoting quorums reachable tolerates
 
@@ -122,82 +121,11 @@ answer expired: revision deleted
 answer replayed: revision answer isCut
 answer onceMismatch: revision
 answer onceFull: revision
-results put: key version created
-results deleted: deleted
-results got: key item
-results listed: items more
-results incremented: key number version created
-items: key item?
-item: value contentType createRevision revision version lifetime?
-prev: value contentType createRevision revision version lifetime?
-lifetime lease: lease
-lifetime until: untilMs
-lifetime ttl: ttlMs
-
-clientCommand: id operation idempotency? fence?
-idempotency: key hash
-fence: name fence
-operation put: key value contentType prev lifetime? condition?
-operation delete: key prev condition?
-operation deleteRange: prefix
-operation increment: key by condition?
-operation transaction: guards whenMet otherwise?
-operation leaseGrant: ttlMs
-operation leaseRenew: lease
-operation leaseRevoke: lease
-operation lockAcquire: name ttlMs waitMs
-operation lockLeave: name waiter givesBack
-operation lockRenew: name
-operation lockRelease: name
-operation expire: ballot leases keys
-condition: ifMatch? ifNoneMatch?
-leases: lease renewals
-keys: key revision
-guards revision: key comparison operand
-guards version: key comparison operand
-guards value: key comparison operand
-guards exists: key operand
-whenMet put: key value contentType lifetime?
-whenMet delete: key
-whenMet deletePrefix: prefix
-whenMet get: key
-whenMet list: start end? limit keysOnly
-whenMet increment: key by
-otherwise put: key value contentType lifetime?
-otherwise delete: key
-otherwise deletePrefix: prefix
-otherwise get: key
-otherwise list: start end? limit keysOnly
-otherwise increment: key by
-
-meta: clusterId replicaId incarnation appliedUpTo revision timeMs ballot membership? epochFrom oldestRevision historyBytes contentSum base
-`;
-
-/** What version 0.2.0 knows besides. */
-const SHAPES_OF_LEVEL_2 = `
-message heartbeat: epoch ballot beat chosenUpTo sentAtMs? fresh? timeMs
-membership: clusterId epoch members quorums level
-order level: level
 answer accessChanged: revision
 answer tokenExists: revision
 answer tokenAbsent: revision
 answer tooManyTokens: revision
 answer forbidden: revision
-clientCommand: id operation idempotency? fence? by
-by: name issuedRevision?
-operation accessBegin:
-operation accessSwitch: isOn
-operation tokenCreate: name rules hash ratePerSecond?
-operation tokenChange: name rules ratePerSecond?
-operation tokenRenew: name hash
-operation tokenDelete: name
-rules: allow keys? locks? leases? cluster? access?
-meta: clusterId replicaId incarnation appliedUpTo revision timeMs ballot membership? epochFrom oldestRevision historyBytes contentSum base waiting
-waiting: answers sum writes
-`;
-
-/** What version 0.3.0 knows besides. */
-const SHAPES_OF_LEVEL_3 = `
 answer tooManyScanned: revision max actual
 answer keyAbsent: revision action
 answer leaseExists: revision
@@ -205,46 +133,85 @@ answer compacted: revision compacted
 answer alreadyCompacted: revision compacted
 answer futureRevision: revision
 answer hasRevision: revision
-results put: key version created prev
-results deleted: deleted prev
-results listed: items more count
+answer usersRefused: revision reason
+answer quotaChanged: revision
+answer quotaAbsent: revision
+answer tooManyQuotas: revision
+answer quotaExceeded: revision prefix unit max actual
+answer destinationAbsent: revision
+answer tooManyDestinations: revision
+results put: key version created prev?
+results deleted: deleted prev?
+results got: key item
+results listed: items more count?
+results incremented: key number version created
 results transaction: succeeded results
+items: key item?
+item: value contentType createRevision revision version lifetime?
+prev: value contentType createRevision revision version lifetime?
 prev: key item?
+lifetime lease: lease
+lifetime until: untilMs
+lifetime ttl: ttlMs
 
-operation compact: revision
+clientCommand: id operation idempotency? fence? by? note?
+idempotency: key hash
+fence: name fence
+operation put: key value contentType prev lifetime? condition?
+operation delete: key prev condition?
+operation deleteRange: prefix
+operation increment: key by condition?
+operation transaction: guards whenMet otherwise?
+operation leaseGrant: ttlMs lease?
+operation leaseRenew: lease
+operation leaseRevoke: lease
+operation lockAcquire: name ttlMs waitMs ticket?
+operation lockLeave: name waiter givesBack position?
+operation lockRenew: name
+operation lockRelease: name
+operation expire: ballot leases keys responses?
+operation accessBegin:
+operation accessSwitch: isOn
+operation tokenCreate: name rules hash ratePerSecond? ttlMs? bytesPerSecond? isDeclared?
+operation tokenChange: name rules ratePerSecond? bytesPerSecond?
+operation tokenRenew: name hash ttlMs? overlapMs?
+operation tokenDelete: name
+operation compact: revision raises?
 operation firstRevision:
-operation leaseGrant: ttlMs lease
-guards revision: key end comparison operand
-guards version: key end comparison operand
-guards value: key end comparison operand
-guards exists: key end operand
+operation usersChange: change
+operation recordBackup: wallMs everyMs destination?
+operation quotaSet: prefix maxKeys? maxBytes? keeps?
+operation quotaDelete: prefix
+condition: ifMatch? ifNoneMatch?
+leases: lease renewals
+keys: key revision
+guards revision: key comparison operand end?
+guards version: key comparison operand end?
+guards value: key comparison operand end?
+guards exists: key operand end?
 guards createRevision: key end? comparison operand
 guards lease: key end? comparison operand
 whenMet put: key value contentType lifetime? prev? keepValue? keepLifetime?
-whenMet delete: key prev
-whenMet deleteKeys: start end? prev?
+whenMet delete: key prev?
+whenMet deletePrefix: prefix
+whenMet get: key
 whenMet list: start end? limit keysOnly withoutValues? count? order? filter?
+whenMet increment: key by
+whenMet deleteKeys: start end? prev?
 whenMet transaction: guards whenMet otherwise?
 otherwise put: key value contentType lifetime? prev? keepValue? keepLifetime?
-otherwise delete: key prev
-otherwise deleteKeys: start end? prev?
+otherwise delete: key prev?
+otherwise deletePrefix: prefix
+otherwise get: key
 otherwise list: start end? limit keysOnly withoutValues? count? order? filter?
+otherwise increment: key by
+otherwise deleteKeys: start end? prev?
 otherwise transaction: guards whenMet otherwise?
-order: by descending
+
+by: name issuedRevision? subject?
+rules: allow keys? locks? leases? cluster? access? ownLeases?
 filter: minRevision maxRevision minCreateRevision maxCreateRevision
-`;
-
-/** What version 0.4.0 knows besides. */
-const SHAPES_OF_LEVEL_4 = `
-message takeOver: epoch ballot chosenUpTo proposedUpTo
-message status: epoch promised chosenUpTo appliedUpTo stateHash revision floor version suspect disk memory? slowDiskMs? known
-message forward: id ballot epoch command remainingMs trace?
-message forwarded: id outcome stamp trace?
 stamp: epoch ballot
-command batch: timeMs bytes ballot
-
-answer usersRefused: revision reason
-operation usersChange: change
 change userAdd: user password?
 change userPassword: user password?
 change userDelete: user
@@ -255,97 +222,27 @@ change roleDelete: role
 change roleGrant: role permission
 change roleRevoke: role permission
 change enable:
+change userRates: user ratePerSecond? bytesPerSecond?
 password: recipe hash
 permission: allow key rangeEnd
-`;
-
-/** What version 0.5.0 knows besides. */
-const SHAPES_OF_LEVEL_5 = `
-message announce: epoch ballot chosenUpTo
-message readIndex: epoch nonce promised
-message readIndexed: epoch ballot nonce readIndex chosenUpTo
-message status: epoch promised chosenUpTo appliedUpTo stateHash revision floor version suspect disk memory? responseMemory? slowDiskMs? subscribed? known
-answer snapshotChunk: id slot index records digest totals? expectedBytes
-
-operation expire: ballot leases keys responses
-operation lockAcquire: name ttlMs waitMs ticket
 ticket: position waiter
-operation recordBackup: wallMs everyMs
-`;
-
-/** What version 0.6.0 knows besides. */
-const SHAPES_OF_LEVEL_6 = `
-message accept: epoch ballot slot command chosenUpTo learners? holders?
-message heartbeat: epoch ballot beat chosenUpTo sentAtMs? fresh? timeMs? grant
-message heard: epoch ballot beat nonce lease? wantsLease
-message confirmRead: epoch ballot nonce
-message readConfirmed: epoch ballot nonce bound?
-message leaseReturned: epoch firstNonce lastNonce
-message status: epoch promised chosenUpTo appliedUpTo stateHash revision floor version suspect disk memory? responseMemory? slowDiskMs? subscribed? roundTripMs? holdsLease? known
 grant: nonce upTo
 bound: readIndex chosenUpTo
-members: id incarnation role peerUrl clientUrl replaces? readLeaseMs? priority?
-order readLease: id readLeaseMs
-order priority: id priority
-
-knownWrites: sequence witnessed history
 history: lineage hasMajority
 lineage: slot hash runs origin?
 runs: slot hash
-answer chosenSlots: chosenUpTo proposals lineage
-meta: clusterId replicaId incarnation appliedUpTo revision timeMs ballot membership? epochFrom oldestRevision historyBytes contentSum base waiting? lineage
-
-answer quotaChanged: revision
-answer quotaAbsent: revision
-answer tooManyQuotas: revision
-answer quotaExceeded: revision prefix unit max actual
-operation quotaSet: prefix maxKeys? maxBytes?
-operation quotaDelete: prefix
-operation tokenCreate: name rules hash ratePerSecond? ttlMs
-operation tokenRenew: name hash ttlMs? overlapMs?
-`;
-
-/** What version 0.7.0 knows besides. */
-const SHAPES_OF_LEVEL_7 = `
-message status: epoch promised chosenUpTo appliedUpTo stateHash revision floor version suspect disk memory? responseMemory? slowDiskMs? subscribed? roundTripMs? holdsLease? watched known
-membership: clusterId epoch members quorums level intendedQuorums
 intendedQuorums: voters phase1 phase2
-answer refused: reason reasonCode
-report: epoch before after warnings warningCodes
 reasonCode: code values text
 warningCodes: code values text
-
-answer destinationAbsent: revision
-answer tooManyDestinations: revision
-operation recordBackup: wallMs everyMs destination
 destination: name event
-operation quotaSet: prefix maxKeys? maxBytes? keeps
-operation tokenCreate: name rules hash ratePerSecond? bytesPerSecond? isDeclared? ttlMs?
-operation tokenChange: name rules ratePerSecond? bytesPerSecond?
-rules: allow ownLeases
-change userRates: user ratePerSecond? bytesPerSecond?
+
+meta: clusterId replicaId incarnation appliedUpTo revision timeMs ballot membership? epochFrom oldestRevision historyBytes contentSum base waiting? lineage? timerSum? timers?
+waiting: answers sum writes
 `;
 
-const SHAPES_BY_LEVEL = [
-  SHAPES,
-  SHAPES_OF_LEVEL_2,
-  SHAPES_OF_LEVEL_3,
-  SHAPES_OF_LEVEL_4,
-  SHAPES_OF_LEVEL_5,
-  SHAPES_OF_LEVEL_6,
-  SHAPES_OF_LEVEL_7,
-];
-
 /** The lowest and highest values of some fields. */
-type Bounds = ReadonlyMap<string, readonly [number, number]>;
-
-const FIRST_BOUNDS: Bounds = new Map([
-  ['level', [2, 2]],
-  ['limit', [1, 10_000]],
-  ['ttlMs', [1, 315_360_000_000]],
-]);
-
-const BOUNDS_OF_LEVEL_3: Bounds = new Map([
+const BOUNDS: ReadonlyMap<string, readonly [number, number]> = new Map([
+  ['level', [2, RELEASED_LEVEL]],
   ['limit', [0, 131_072]],
   ['ttlMs', [1, 9_000_000_000_000]],
 ]);
@@ -357,31 +254,12 @@ interface Shape {
   readonly allowed: ReadonlySet<string>;
 }
 
-const KNOWN: Readonly<Record<ReleasedVersion, { shapes: Shapes; bounds: Bounds }>> = {
-  '0.1.0': knownAt(1),
-  '0.2.0': knownAt(2),
-  '0.3.0': knownAt(3),
-  '0.4.0': knownAt(4),
-  '0.5.0': knownAt(5),
-  '0.6.0': knownAt(6),
-  '0.7.0': knownAt(7),
-};
+const KNOWN = readShapes(SHAPES);
 
-function knownAt(level: number): { shapes: Shapes; bounds: Bounds } {
-  const bounds: Bounds =
-    level < 3 ? FIRST_BOUNDS : new Map([...BOUNDS_OF_LEVEL_3, ['level', [2, level]]]);
-  return { shapes: readShapes(SHAPES_BY_LEVEL.slice(0, level).join('')), bounds };
-}
-
-/** What a version would refuse in a value at this place. Undefined: nothing. */
-export function unknownIn(
-  place: string,
-  value: unknown,
-  version: ReleasedVersion,
-): string | undefined {
-  if (typeof value === 'number')
-    return isInBounds(place, value, version) ? undefined : `${place} ${value}`;
-  if (Array.isArray(value)) return firstOf(value, (item) => unknownIn(place, item, version));
+/** What the release would refuse in a value at this place. Undefined: nothing. */
+export function unknownIn(place: string, value: unknown): string | undefined {
+  if (typeof value === 'number') return isInBounds(place, value) ? undefined : `${place} ${value}`;
+  if (Array.isArray(value)) return firstOf(value, (item) => unknownIn(place, item));
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return undefined;
   // The values of a notice are free.
   if (place === 'values') return undefined;
@@ -389,14 +267,14 @@ export function unknownIn(
   const type = fields.find(([name]) => name === 'type')?.[1];
   const name = typeof type === 'string' ? `${place} ${type}` : place;
   const others = fields.filter(([field]) => field !== 'type').map(([field]) => field);
-  const shapes = KNOWN[version].shapes.get(name);
+  const shapes = KNOWN.get(name);
   if (shapes === undefined) return `"${name}" as a whole`;
   if (!shapes.some((shape) => fits(shape, others))) return `"${name}" with ${others.join(', ')}`;
-  return firstOf(fields, ([field, held]) => unknownIn(field, held, version));
+  return firstOf(fields, ([field, held]) => unknownIn(field, held));
 }
 
-function isInBounds(place: string, value: number, version: ReleasedVersion): boolean {
-  const bounds = KNOWN[version].bounds.get(place);
+function isInBounds(place: string, value: number): boolean {
+  const bounds = BOUNDS.get(place);
   return bounds === undefined || (value >= bounds[0] && value <= bounds[1]);
 }
 

@@ -7,13 +7,10 @@ import type { HostOptions, StorageOpened } from '../../../../src/host/host-optio
 import { Host } from '../../../../src/host/host.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import { levelOf, NEWEST_LEVEL } from '../../../../src/paxos/cluster-level.ts';
-import { LONG_ITEMS } from '../../../../src/levels/gates.ts';
 import type { Membership } from '../../../../src/paxos/membership.ts';
 import { firstVersionOf } from '../../../../src/levels/level-versions.ts';
 import type { OpenedStorage } from '../../../../src/storage/opened-storage.ts';
 import { DiskFullError } from '../../../../src/storage/database/storage-error.ts';
-import type { MigrationOptions } from '../../../../src/storage/legacy-store/migration/migration.ts';
-import { META_KEY } from '../../../../src/storage/state/state-meta.ts';
 import type { State } from '../../../../src/storage/state/state.ts';
 import { PeerDirectory } from '../../../../src/transport/peer-directory.ts';
 import type { Choices } from '../choices.ts';
@@ -28,10 +25,8 @@ import {
   type DiskErrorCode,
   SimulatedDisk,
 } from '../disk/simulated-disk.ts';
-import { engineIn, manifestIn } from '../disk/stored-state.ts';
 import type { Ghost } from '../ghost/ghost.ts';
 import { check, violate } from '../ghost/invariant.ts';
-import { problemInLongItems } from '../ghost/long-items.ts';
 import type { SimulatedNetwork } from '../network/simulated-network.ts';
 import type { Plan } from '../plan/plan.ts';
 import { DEFAULT_REPLICA_LIMITS, type SnapshotLimits } from '../../../../src/replica/limits.ts';
@@ -66,8 +61,6 @@ export class SimulatedReplica {
   #scrubLimits: ScrubLimits;
   /** Keeps the replica down: it is broken for good, or must not vote with this disk. */
   staysDown = false;
-  /** Whether the next state that it opens stays an old one, at whatever level. */
-  keepsOldState: boolean;
   host: Host | undefined;
   /** Called when it has fetched a whole snapshot, and begins to install it. */
   onInstalled: (() => void) | undefined;
@@ -76,7 +69,6 @@ export class SimulatedReplica {
     const { id, streams, time } = options;
     this.#options = options;
     this.id = id;
-    this.keepsOldState = options.plan.keepsOldState || options.plan.movesWithinMs > 0;
     this.#snapshotLimits = { ...options.plan.limits.snapshots };
     this.#scrubLimits = limitsOf(options.plan, id).scrub;
     this.#random = streams.of(`replica ${id}`);
@@ -425,16 +417,12 @@ export class SimulatedReplica {
     const { ghost, id, plan } = this.#options;
     const identity = this.directory.identityIn(membership);
     const isCutUp = plan.limits.applyKeys === 1;
-    const longBytes = (): number => {
-      return this.directory.level >= LONG_ITEMS ? plan.longItemBytes : Number.POSITIVE_INFINITY;
+    const migration = {
+      firstLevel: levelOf(membership),
+      room: () => ({ diskBytes: UNBOUNDED, memoryBytes: UNBOUNDED }),
+      log: () => undefined,
     };
-    const engine = plan.keepsOldState ? {} : { ...plan.engine, recentSpans: 1 };
-    const kept = {
-      ...plan.history,
-      ...engine,
-      longBytes,
-      migration: this.#moveOptions(membership),
-    };
+    const kept = { ...plan.history, ...plan.engine, recentSpans: 1, migration };
     const history = isCutUp ? { ...kept, joinedWrites: 1 } : kept;
     const options = { identity, history, ...plan.limits.logMargins };
     const onFailed = (error: Error): never => this.#fail(error);
@@ -442,35 +430,10 @@ export class SimulatedReplica {
     openWatched(this.disk, { ...options, onFailed, watch }, (error, storage, state) => {
       if (storage !== undefined) this.#launcher.worked();
       if (storage !== undefined) ghost.watchFiles(id, storage.store, this.disk.state);
-      if (storage !== undefined && !this.isAtRisk) this.#checkLongItems();
       this.#readReleased(storage);
       if (hasState(storage)) this.#damage.hasState(this.directory.suspicion !== undefined);
       done(error, storage, state);
     });
-  }
-
-  #moveOptions(genesis: Membership): MigrationOptions | undefined {
-    if (this.keepsOldState) return undefined;
-    return {
-      firstLevel: levelOf(genesis),
-      stepBytes: this.#options.plan.moveStepBytes,
-      room: () => {
-        const diskBytes = this.diskSpace.level === 'full' ? 0 : UNBOUNDED;
-        return { diskBytes, memoryBytes: UNBOUNDED };
-      },
-      log: (level, text) => {
-        if (level === 'warn') this.#options.probes.reached('moveHeldUp');
-        this.#record('disk', text);
-      },
-    };
-  }
-
-  #checkLongItems(): void {
-    const content = this.disk.state.durableCopy();
-    // After a move, the old records are deleted in any order.
-    const problem = engineIn(content) === undefined ? problemInLongItems(content) : undefined;
-    const rule = 'I13: the state on the disk has all records of its items, and no others';
-    check(problem === undefined, rule, `replica ${this.id}: ${problem}`);
   }
 
   /** Checks the disk of a replica of the old version, which a newer version may have written. */
@@ -479,14 +442,6 @@ export class SimulatedReplica {
     if (reader === undefined) return;
     const { genesis, latest } = this.directory;
     for (const membership of [genesis, latest]) reader.knows('membership', membership);
-    reader.meta(this.disk.state.durableCopy().get(META_KEY));
-    const hasEngine =
-      this.disk.state.files.sizes.size > 0 || manifestIn(this.disk.state) !== undefined;
-    check(
-      reader.knowsEngine || !hasEngine,
-      'I27: an old version finds no engine on its disk',
-      `replica ${this.id}`,
-    );
     if (storage !== undefined) reader.disk(storage.recovered);
   }
 

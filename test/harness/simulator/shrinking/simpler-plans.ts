@@ -100,7 +100,6 @@ export const SIMPLIFICATIONS: readonly Simplification[] = [
   ({ unevenDisks }) => (unevenDisks ? { unevenDisks: false } : undefined),
   ({ flippedStaging }) => (flippedStaging > 0 ? { flippedStaging: 0 } : undefined),
   ({ damagedChunk }) => (damagedChunk > 0 ? { damagedChunk: 0 } : undefined),
-  ({ movesWithinMs }) => (movesWithinMs > 0 ? { movesWithinMs: 0 } : undefined),
   ({ queryEveryMs }) => (queryEveryMs > 0 ? { queryEveryMs: 0 } : undefined),
   ({ diskMs }) => (diskMs > 0 ? { diskMs: 0 } : undefined),
   ({ tornCrashes }) => (tornCrashes ? { tornCrashes: false } : undefined),

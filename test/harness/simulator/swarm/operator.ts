@@ -3,7 +3,6 @@
  * replicas say: it takes the next one away as soon as all are ready.
  */
 import { levelOf, NEWEST_LEVEL } from '../../../../src/paxos/cluster-level.ts';
-import { PRIORITIES } from '../../../../src/levels/gates.ts';
 import {
   majorities,
   type Member,
@@ -119,9 +118,7 @@ export class Operator {
 
   finishUpgrade(): void {
     for (const replica of this.members.filter(isOld)) this.#restart(replica);
-    const hadOptions = levelOf(this.membership) >= PRIORITIES;
     this.#order({ type: 'level', level: NEWEST_LEVEL }, (now) => levelOf(now) === NEWEST_LEVEL);
-    if (!hadOptions) this.#setOptions();
   }
 
   /** Adds, promotes, removes or replaces a member, and then sets the quorums for the new number. */
@@ -210,7 +207,6 @@ export class Operator {
   }
 
   #setOptions(): void {
-    if (levelOf(this.membership) < PRIORITIES) return;
     const { plan } = this.#world;
     for (const [replica, { role }] of this.#ordered) {
       const { id } = replica;

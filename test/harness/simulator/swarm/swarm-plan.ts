@@ -7,7 +7,6 @@ import { UNBOUNDED } from '../plan/replica-limits.ts';
 import { withLeases } from '../plan/special-worlds.ts';
 import { withState } from '../plan/state-worlds.ts';
 import type { Random, RandomStreams } from '../random.ts';
-import { RELEASED_VERSIONS } from '../replica/released-shapes.ts';
 import { type Feature, has } from './features.ts';
 
 /** Priorities and rejoins take seconds at any pace, so long ticks keep a world cheap. */
@@ -30,7 +29,6 @@ const LEFT_TO_OPERATOR = {
   rolledBackDiskEveryMs: 0,
   damagedFileEveryMs: 0,
   flippedStaging: 0,
-  movesWithinMs: 0,
 } as const satisfies Partial<Plan>;
 
 export function swarmPlan(
@@ -45,7 +43,7 @@ export function swarmPlan(
   const thinkMs = random.pick([500, 1_500]);
   const usual = { ...drawPlan(streams.of('plan'), { replicas, paces: PACES }), thinkMs };
   const hasLeases = has(asked, 'memberLeases') || has(asked, 'leaderLease');
-  const stored = withState(streams.of('state'), usual, false);
+  const stored = withState(streams.of('state'), usual);
   const plan = withLeases(streams.of('leases'), stored, Number(hasLeases));
   const quorums = drawQuorums(random, replicas);
   return {
@@ -64,7 +62,6 @@ export function swarmPlan(
     heldLeaseMs: when('memberLeases', MAX_LEASE_TIMEOUTS * plan.limits.core.leaseGrantMs),
     autoRejoin: has(asked, 'rejoins'),
     oldShare: when('upgrade', 1),
-    oldVersion: random.pick(random.chance(0.5) ? RELEASED_VERSIONS : RELEASED_VERSIONS.slice(-1)),
     tokensEveryMs: when('tokens', thinkMs),
     hasUsers: random.chance(0.4),
     hasExpiringTokens: random.chance(0.5),

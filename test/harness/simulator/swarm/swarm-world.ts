@@ -3,8 +3,6 @@
  * drew. The tasks come in random order, half of them in a storm. Clients, backups, transfers and
  * changes of address go on beside them. A fork comes last, since it ends the usual invariants.
  */
-import { HISTORY_HASHES } from '../../../../src/levels/gates.ts';
-import { levelOf } from '../../../../src/paxos/cluster-level.ts';
 import { checkBackup, takeBackup } from '../backups/taken-backup.ts';
 import type { Faults } from '../faults/faults.ts';
 import { drawMove } from '../faults/membership-changes.ts';
@@ -69,9 +67,8 @@ export class SwarmWorld {
       if (random.chance(0.5)) this.#storm();
       task();
     };
-    // Some upgrades stay unfinished, but a fork needs lineages.
-    const mayStay = levelOf(operator.membership) >= HISTORY_HASHES || !has(plan, 'forks');
-    const finishes = has(plan, 'upgrade') && !(mayStay && random.chance(0.3));
+    // Some upgrades stay unfinished.
+    const finishes = has(plan, 'upgrade') && !random.chance(0.3);
     const tasks = [
       random.chance(0.5) ? () => this.#storm() : inAnyWeather(() => operator.restart()),
       random.chance(0.5) && (() => outages.breakFollowers()),

@@ -69,12 +69,8 @@ export const FAULTS: readonly Fault[] = [...PROCESS_AND_NETWORK_FAULTS, ...DISK_
   (a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }),
 );
 
-/** Names of version 0.1.0 that have changed. They keep working. */
-const FORMER_NAMES: ReadonlyMap<string, string> = new Map([['helix', 'three-damaged']]);
-
 /** By `N5`, `n5` or `partition`; `undefined` if there is no such fault. */
 export function findFault(nameOrId: string): Fault | undefined {
-  const lower = nameOrId.toLowerCase();
-  const asked = FORMER_NAMES.get(lower) ?? lower;
+  const asked = nameOrId.toLowerCase();
   return FAULTS.find(({ id, name }) => name === asked || id.toLowerCase() === asked);
 }

@@ -46,7 +46,7 @@ test.each([2, 6])('of a test, with seed %i', async (seed) => {
   expect(again).toBe(name);
 });
 
-test.each(['', '--replicas 1', '--events 500', '--state old', '--swarm --replicas 1'])(
+test.each(['', '--replicas 1', '--events 500', '--swarm --replicas 1'])(
   'of many seeds, with the options "%s"',
   async (options) => {
     const request = parseOptions(`--seeds 1 ${options}`.trim().split(' '));

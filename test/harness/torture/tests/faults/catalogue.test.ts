@@ -4,8 +4,6 @@ import { FAULTS, findFault } from '../../faults/catalogue.ts';
 test('finds a fault by its name and by its number', () => {
   expect(findFault('N5')?.name).toBe('partition');
   expect(findFault('n5')).toBe(findFault('partition'));
-  // The name in version 0.1.0.
-  expect(findFault('helix')).toBe(findFault('three-damaged'));
   expect(findFault('N55')).toBeUndefined();
   expect(findFault('')).toBeUndefined();
 });
