@@ -6,6 +6,7 @@
  * A count is a varint: 7-bit groups, least significant first. Overlong forms are rejected, so the
  * encoding is canonical: decoding and re-encoding gives the same bytes.
  */
+import { missing } from '../runtime/assert.ts';
 
 const NONE: readonly string[] = [];
 /** Long strings are decoded in chunks of at most this many characters. */
@@ -199,7 +200,7 @@ export class ByteReader {
     const bytes = this.#bytes;
     const at = this.#at;
     if (codes.length > length) codes.length = length;
-    for (let i = 0; i < length; i += 1) codes[i] = bytes[at + i] ?? 0;
+    for (let i = 0; i < length; i += 1) codes[i] = bytes[at + i] ?? missing('a byte of a string');
     this.#at = at + length;
     return String.fromCharCode(...codes);
   }
@@ -243,7 +244,7 @@ export class ByteReader {
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const length = Math.min(a.length, b.length);
   for (let at = 0; at < length; at += 1) {
-    const order = (a[at] ?? 0) - (b[at] ?? 0);
+    const order = (a[at] ?? missing('a byte')) - (b[at] ?? missing('a byte'));
     if (order !== 0) return order;
   }
   return a.length - b.length;

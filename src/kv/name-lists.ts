@@ -10,6 +10,7 @@
  * history. With it, the first change moves them to pages, and each later one rewrites the head and
  * one page.
  */
+import { missing } from '../runtime/assert.ts';
 import type { Applying, View } from './apply-context.ts';
 import { ByteReader, type ByteSink, compareBytes, written } from './bytes.ts';
 import { compareKeys, type Key } from './key.ts';
@@ -93,9 +94,14 @@ export function encodeHead({ hasByte }: HeadKind, { byte, counts = [], names }: 
 }
 
 /** The length of a list, from its head alone. */
-export function countIn(store: Items, { at, kind }: NameList): number {
-  const { counts, names } = headIn(store, kind);
-  return counts?.[at] ?? names[at]?.length ?? 0;
+export function countIn(store: Items, list: NameList): number {
+  const { counts, names } = headIn(store, list.kind);
+  return counts === undefined ? entryFor(list, names).length : entryFor(list, counts);
+}
+
+/** A list's element of an array that has one for each list of the head. */
+export function entryFor<Entry>({ at }: NameList, entries: readonly Entry[]): Entry {
+  return entries[at] ?? missing('a list of its head');
 }
 
 export function namesIn(store: Items, list: NameList): readonly string[] {
@@ -104,7 +110,7 @@ export function namesIn(store: Items, list: NameList): readonly string[] {
 
 export function* encodedNames(view: Items, list: NameList): Applying<readonly EncodedName[]> {
   const { counts, names } = headIn(view, list.kind);
-  if ((counts?.[list.at] ?? 0) === 0) return names[list.at] ?? [];
+  if (counts === undefined || entryFor(list, counts) === 0) return entryFor(list, names);
   const found: EncodedName[] = [];
   for (let page = 0; page < PAGES; page += 1) {
     const key = numberedPage(list, page);
@@ -120,7 +126,7 @@ export function* changeList(view: Items, list: NameList, change: ListChange): Ap
   const { at, kind } = list;
   const head = headIn(view, kind);
   if (head.counts === undefined && !change.hasPages) {
-    const names = head.names.with(at, changedInHead(list, head.names[at] ?? [], change));
+    const names = head.names.with(at, changedInHead(list, entryFor(list, head.names), change));
     return [[kind.key, encodeHead(kind, { byte: head.byte, names })]];
   }
   const pages = yield* movedToPages(kind, head.names);
@@ -132,7 +138,7 @@ export function* changeList(view: Items, list: NameList, change: ListChange): Ap
     yield* loaded(view, [key]);
     const before = pages.get(key) ?? pageIn(view, key);
     const after = [...without(before, name), ...(side === 'added' ? [encodeName(name)] : [])];
-    counts[at] = Math.max(0, (counts[at] ?? 0) + after.length - before.length);
+    counts[at] = Math.max(0, entryFor(list, counts) + after.length - before.length);
     pages.set(key, after);
   }
   return [
@@ -174,8 +180,8 @@ export function pageKey(list: NameList, name: string): Key {
   return numberedPage(list, hashOfName(name) % PAGES);
 }
 
-function numberedPage({ at, kind }: NameList, page: number): Key {
-  return (kind.pages[at] ?? '') + String.fromCharCode(page >>> 8, page & 0xff);
+function numberedPage(list: NameList, page: number): Key {
+  return entryFor(list, list.kind.pages) + String.fromCharCode(page >>> 8, page & 0xff);
 }
 
 export function pageIn(store: Items, key: Key): readonly EncodedName[] {

@@ -2,6 +2,8 @@
  * An immutable map by name, for a few thousand entries. Its versions share all parts but those that
  * differ, so a change copies one small part, and two versions are compared by their changed parts.
  */
+import { missing } from '../runtime/assert.ts';
+
 export type Part<Value> = ReadonlyMap<string, Value>;
 
 /** A name whose value differs between two versions. `undefined` stands for no entry. */
@@ -24,7 +26,11 @@ export class SharedMap<Value> {
   }
 
   get(name: string): Value | undefined {
-    return this.parts[hashOfName(name) % PARTS]?.get(name);
+    return this.#part(hashOfName(name) % PARTS).get(name);
+  }
+
+  #part(at: number): Part<Value> {
+    return this.parts[at] ?? missing('a part of a map');
   }
 
   has(name: string): boolean {
@@ -36,7 +42,7 @@ export class SharedMap<Value> {
     const copies = new Map<number, Map<string, Value>>();
     for (const [name, value] of entries) {
       const at = hashOfName(name) % PARTS;
-      const copy = copies.get(at) ?? new Map(this.parts[at]);
+      const copy = copies.get(at) ?? new Map(this.#part(at));
       if (value === undefined) copy.delete(name);
       else copy.set(name, value);
       copies.set(at, copy);
@@ -48,7 +54,7 @@ export class SharedMap<Value> {
   /** Values are compared with `===`. */
   *changesSince(earlier: SharedMap<Value>): Iterable<Change<Value>> {
     for (const [at, part] of this.parts.entries()) {
-      const old = earlier.parts[at] ?? EMPTY;
+      const old = earlier.#part(at);
       if (old === part) continue;
       for (const [name, before] of old)
         if (!part.has(name)) yield { name, before, after: undefined };

@@ -7,6 +7,7 @@ import { type Notice, notice } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
 import { type Membership, memberOf, votersOf } from '../paxos/membership.ts';
+import { missing } from '../runtime/assert.ts';
 import type { Forks } from './forks.ts';
 import { type Agreement, isMajority, isStateInDoubt } from './fork-rules.ts';
 
@@ -97,7 +98,9 @@ export class Divergence {
 
   #difference(): Notice {
     const replicas = [...this.#differing.keys()];
-    const slots = [...this.#differing.values()].map((reports) => [...reports.keys()].at(-1) ?? 0);
+    const slots = [...this.#differing.values()].map(
+      (reports) => [...reports.keys()].at(-1) ?? missing('the report of a differing peer'),
+    );
     const names = replicas.map((id, at) => `replica ${id} at slot ${slots[at]}`).join(', ');
     return notice('state_differs', { replicas, slots }, `its state differs from that of ${names}`);
   }

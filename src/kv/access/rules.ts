@@ -5,6 +5,7 @@
  * The functions here are pure and quick: they are called for every request, and again when a write
  * is applied (access-check.ts).
  */
+import { missing } from '../../runtime/assert.ts';
 import { hasPrefix, type KeyRange, rangeOfPrefix } from '../key-range.ts';
 import { compareKeys, type Key } from '../key.ts';
 import { END_OF_KEYS } from '../system-records.ts';
@@ -121,10 +122,10 @@ function endOfSpanAt(spans: Spans, key: Key): Key {
   let [low, high] = [0, spans.length];
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if ((spans[middle]?.start ?? '') <= key) low = middle + 1;
+    if ((spans[middle] ?? missing('an allowed range')).start <= key) low = middle + 1;
     else high = middle;
   }
-  return low === 0 ? '' : (spans[low - 1]?.end ?? '');
+  return low === 0 ? '' : (spans[low - 1] ?? missing('an allowed range')).end;
 }
 
 function spansOf(rules: Rules): Readonly<Record<Right, Spans>> {

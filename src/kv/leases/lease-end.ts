@@ -5,6 +5,7 @@
  * If a lease has more keys than one command may change, the first command invalidates the lease,
  * and the leader proposes further commands to delete the remaining keys.
  */
+import { missing } from '../../runtime/assert.ts';
 import {
   type ApplyContext,
   type Applying,
@@ -127,8 +128,7 @@ function* passLock(draft: LeaseDraft, name: Key, { leases }: EndLimits): Applyin
     const tickets = yield* ticketsOf(draft.view, name, { waiters });
     for (const ticket of tickets) {
       yield 0;
-      const waiter = waiterOf(draft.view, ticket);
-      if (waiter === undefined) continue;
+      const waiter = listedWaiter(draft.view, ticket);
       draft.delete(ticket);
       if (waiter.untilMs <= draft.context.timeMs) continue;
       yield* takeLock(draft, name, waiter);
@@ -157,6 +157,11 @@ export function* ticketsOf(
   const tickets = yield* scanned(view, waitersRange(name), limits.waiters);
   yield* loaded(view, tickets);
   return tickets;
+}
+
+/** The waiter with a ticket that `ticketsOf` has found in this view. */
+export function listedWaiter(view: Items, ticket: Key): Waiter {
+  return waiterOf(view, ticket) ?? missing('the record of a waiter in the queue');
 }
 
 export function waiterOf(view: Items, ticket: Key): Waiter | undefined {

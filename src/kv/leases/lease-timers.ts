@@ -7,6 +7,7 @@
  * path, so a flush or a snapshot can keep a version for free, and two versions are compared in time
  * proportional to their difference. Each node knows its earliest time, which finds what is due.
  */
+import { missing } from '../../runtime/assert.ts';
 import type { LeaseId } from '../lifetime.ts';
 
 export interface Timer {
@@ -43,7 +44,7 @@ export class LeaseTimers {
   }
 
   get size(): number {
-    return this.#root?.size ?? 0;
+    return this.#root === undefined ? 0 : this.#root.size;
   }
 
   get memoryBytes(): number {
@@ -127,19 +128,21 @@ function nodeOf(numbers: readonly number[], scale: number): Node | undefined {
   if (size === 0) return undefined;
   if (size > LEAF_TIMERS) {
     const partOf = (digit: number): readonly number[] =>
-      numbers.filter((_, at) => digitOf(numbers[at - (at % FIELDS)] ?? 0, scale) === digit);
+      numbers.filter((_, at) => digitOf(fieldAt(numbers, at - (at % FIELDS)), scale) === digit);
     return branchOf(Array.from({ length: FANOUT }, (_, at) => nodeOf(partOf(at), scale * FANOUT)));
   }
   let nextMs = Infinity;
-  for (let at = 1; at < numbers.length; at += FIELDS) nextMs = Math.min(nextMs, numbers[at] ?? 0);
+  for (let at = 1; at < numbers.length; at += FIELDS)
+    nextMs = Math.min(nextMs, fieldAt(numbers, at));
   return { size, nextMs, numbers, children: undefined };
 }
 
 function branchOf(children: readonly (Node | undefined)[]): Node | undefined {
   let [size, nextMs] = [0, Infinity];
   for (const child of children) {
-    size += child?.size ?? 0;
-    nextMs = Math.min(nextMs, child?.nextMs ?? Infinity);
+    if (child === undefined) continue;
+    size += child.size;
+    nextMs = Math.min(nextMs, child.nextMs);
   }
   return size === 0 ? undefined : { size, nextMs, numbers: [], children };
 }
@@ -155,8 +158,13 @@ function placeOf(lease: LeaseId, numbers: readonly number[]): number {
   return at;
 }
 
+function fieldAt(numbers: readonly number[], at: number): number {
+  return numbers[at] ?? missing('a field of a lease timer');
+}
+
 function timerAt(numbers: readonly number[], at: number): Timer {
-  return { lease: numbers[at] ?? 0, untilMs: numbers[at + 1] ?? 0, renewals: numbers[at + 2] ?? 0 };
+  const lease = fieldAt(numbers, at);
+  return { lease, untilMs: fieldAt(numbers, at + 1), renewals: fieldAt(numbers, at + 2) };
 }
 
 function timersOf({ numbers }: Node): Timer[] {

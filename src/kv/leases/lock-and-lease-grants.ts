@@ -8,7 +8,15 @@ import { UnsoundStateError } from '../soundness/unsound-state.ts';
 import { unreachable } from '../../runtime/assert.ts';
 import { loaded } from '../used-values.ts';
 import { LeaseDraft, livingLease, lockOf } from './lease-draft.ts';
-import { endLease, type EndLimits, expire, takeLock, ticketsOf, waiterOf } from './lease-end.ts';
+import {
+  endLease,
+  type EndLimits,
+  expire,
+  listedWaiter,
+  takeLock,
+  ticketsOf,
+  waiterOf,
+} from './lease-end.ts';
 import type {
   LeaseGrant,
   LeaseLimits,
@@ -166,7 +174,7 @@ function* acquire(
   return heldBy(draft, draft.lock(name));
 }
 
-/** How long until the lock becomes free unless it is renewed. */
+/** How long until the lock becomes free unless it is renewed; 0 if it has lost its lease. */
 function freeInMs(draft: LeaseDraft, { lease }: Lock): number {
   const untilMs = draft.lease(lease)?.untilMs ?? 0;
   return Math.max(0, Math.ceil(untilMs - draft.context.timeMs));
@@ -181,7 +189,7 @@ function* queue(
   const { createdBy, id: owner, timeMs } = draft.context;
   const own = waiterKey(name, positionOf(operation, draft.next));
   const tickets = yield* ticketsToWeed(draft, name, own, leases);
-  const isPast = tickets.filter((ticket) => (waiterOf(draft.view, ticket)?.untilMs ?? 0) <= timeMs);
+  const isPast = tickets.filter((ticket) => listedWaiter(draft.view, ticket).untilMs <= timeMs);
   if (tickets.length - isPast.length >= leases.waiters) return { type: 'tooManyWaiters' };
   for (const ticket of isPast) draft.delete(ticket);
   const waiter = encodeWaiter({ owner, ttlMs, untilMs: draft.after(waitMs), createdBy });
@@ -229,7 +237,7 @@ function* dequeue(
     }
   }
   for (const ticket of yield* ticketsOf(draft.view, name, limits.leases)) {
-    if (waiterOf(draft.view, ticket)?.owner === waiter) draft.delete(ticket);
+    if (listedWaiter(draft.view, ticket).owner === waiter) draft.delete(ticket);
     yield 0;
   }
 }

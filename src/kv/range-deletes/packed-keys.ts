@@ -2,6 +2,7 @@
  * A long list of byte strings in little memory, outside V8's heap. It uses front coding: each string
  * is stored as the length of the prefix that it shares with its predecessor, and the rest.
  */
+import { missing } from '../../runtime/assert.ts';
 import { ByteReader, written } from '../bytes.ts';
 
 const BLOCK_KEYS = 256;
@@ -37,7 +38,7 @@ function pack(keys: readonly string[]): Uint8Array {
   const shared = keys.map((key, at) => sharedLength(key, keys[at - 1] ?? ''));
   return written((sink) => {
     for (const [at, key] of keys.entries()) {
-      sink.writeCount(shared[at] ?? 0);
+      sink.writeCount(shared[at] ?? missing('the length of a shared prefix'));
       sink.writeString(key.slice(shared[at]));
     }
   });

@@ -3,6 +3,7 @@
  * tombstone hides its keys, and the system records of their lifetimes. Keys that were written after
  * the delete must be tracked by the caller.
  */
+import { missing } from '../../runtime/assert.ts';
 import type { RangeRead } from '../apply-context.ts';
 import { keyAfter, type KeyRange } from '../key-range.ts';
 import type { Key } from '../key.ts';
@@ -71,7 +72,7 @@ export class RangeTombstones {
     let [low, high] = [0, this.#all.length];
     while (low < high) {
       const middle = (low + high) >> 1;
-      if ((this.#all[middle]?.end ?? END_OF_KEYS) < key) low = middle + 1;
+      if ((this.#all[middle] ?? missing('a tombstone')).end < key) low = middle + 1;
       else high = middle;
     }
     return low;

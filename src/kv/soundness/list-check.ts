@@ -6,6 +6,7 @@ import {
   encodeHead,
   encodeName,
   encodePage,
+  entryFor,
   headIn,
   type HeadKind,
   movedToPages,
@@ -27,12 +28,12 @@ interface Listed {
 export function listed(draft: RepairDraft, list: NameList, dated: Pick<Records, 'item'>): Listed {
   const { at, kind } = list;
   const head = headIn(draft, kind);
-  const paged = pageKeys(draft, kind.pages[at]).flatMap((key) => pageIn(draft, key));
+  const paged = pageKeys(draft, entryFor(list, kind.pages)).flatMap((key) => pageIn(draft, key));
   const revisionOf = (key: Key): number => dated.item(key)?.revision ?? 0;
   // If the count is wrong, a page is lost or outdated, so the head does not speak for the pages.
   const headRevision = (head.counts?.[at] ?? 0) === paged.length ? revisionOf(kind.key) : 0;
   return {
-    names: [...(head.names[at] ?? []), ...paged].map((name) => decodeName(kind, name)),
+    names: [...entryFor(list, head.names), ...paged].map((name) => decodeName(kind, name)),
     revisionFor: (name) => Math.max(headRevision, revisionOf(pageKey(list, name))),
   };
 }
@@ -63,6 +64,6 @@ export function relist(
   set(kind.key, encodeHead(kind, { byte: head.byte, names: lists.map(() => []), counts }));
 }
 
-function pageKeys(draft: RepairDraft, prefix: Key | undefined): readonly Key[] {
-  return prefix === undefined ? [] : Array.from(draft.under(prefix), ([key]) => key);
+function pageKeys(draft: RepairDraft, prefix: Key): readonly Key[] {
+  return Array.from(draft.under(prefix), ([key]) => key);
 }

@@ -5,6 +5,7 @@
  */
 import { Worker } from 'node:worker_threads';
 import { z } from 'zod';
+import { missing } from '../../runtime/assert.ts';
 
 /** Worker source. Receives (descriptor, position, length) triples; returns bytes and lengths. */
 const PROGRAM = `
@@ -100,7 +101,7 @@ export class ReadThread {
       const { bytes, lengths } = resultSchema.parse(message);
       let at = 0;
       for (const [number, { done, length }] of this.#sent.entries()) {
-        const filled = lengths[number] ?? -1;
+        const filled = lengths[number] ?? missing('the result of a read');
         done(filled < 0 ? undefined : Buffer.from(bytes, at, filled));
         at += length;
       }

@@ -65,9 +65,7 @@ export function* visitChanges(
 ): Task<boolean> {
   const { offset } = span;
   const isInMemory = segments.isInMemory(offset);
-  const [bytes = Buffer.of()] = isInMemory
-    ? [segments.peek(span)]
-    : yield* segments.read([span], span.allocate);
+  const bytes = isInMemory ? segments.peek(span) : yield* segments.readOne(span, span.allocate);
   for (let at = 0; at < bytes.length; at += lengthAt(bytes, at)) {
     if (isInMemory && revisionAt(bytes, at) <= after) continue;
     const record = readRecord(bytes, at, offset + at, segments.salt);

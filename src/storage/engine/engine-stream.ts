@@ -12,6 +12,7 @@
  * The first digest of a change covers the rest of its entry. The offset only orders the changes. A
  * backup has no history: it holds the items at the current revision, and no changes or summary.
  */
+import { missing } from '../../runtime/assert.ts';
 import { type Allocate, allocateNew, oneAtATime } from '../../runtime/scratch.ts';
 import type { Write } from '../../kv/apply-context.ts';
 import type { Authorship } from '../../kv/authorship.ts';
@@ -243,7 +244,7 @@ export class EngineView implements StateView {
     this.#watchRead = watchRead;
     this.#oldestRevision = oldestRevision;
     const { timers = NO_TIMERS, ...meta } = manifest.meta;
-    const { key, value = Buffer.of() } = writeMeta(manifest.identity, meta);
+    const { key, value = missing('the meta record') } = writeMeta(manifest.identity, meta);
     this.#timers = timers;
     this.#meta = [key, value];
     this.#historyMeta = manifest.content === 'items' ? undefined : manifest.meta;

@@ -15,7 +15,7 @@
  * - F5. A file is removed only after a manifest without it is durable.
  * - F6. At most one checkpoint exists that is newer than the manifest's.
  */
-import { assert } from '../../runtime/assert.ts';
+import { assert, missing } from '../../runtime/assert.ts';
 import type { Database, DatabaseWrite } from '../database/database.ts';
 import type { StateMeta } from '../state/state-meta.ts';
 import { type Checkpoint, checkpointName, CheckpointWriter } from './checkpoint.ts';
@@ -241,7 +241,8 @@ export class Flusher {
     const deletions = WORK_FACTOR * (appended.deletions - this.#seen.deletions);
     const isBusy = appended.bytes > this.#seen.bytes;
     this.#seen = { ...appended };
-    while (this.#unneeded[0]?.isUnread() === true) yield* this.#unneeded.shift()?.remove() ?? [];
+    while (this.#unneeded[0]?.isUnread() === true)
+      yield* (this.#unneeded.shift() ?? missing('an unneeded file')).remove();
     const tombstones = Math.ceil(workBytes / TOMBSTONE_BYTES) + deletions;
     yield* this.#indexCleaner.sweep(tombstones, this.#manifest.meta.revision);
     if (this.#mayClean) yield* this.#cleaner.clean(bytes, isBusy);

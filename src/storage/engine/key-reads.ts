@@ -7,6 +7,7 @@
 import type { KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import { END_OF_KEYS } from '../../kv/system-records.ts';
+import { missing } from '../../runtime/assert.ts';
 import type {
   KeyHistoryEntry,
   KeyHistoryPage,
@@ -129,7 +130,7 @@ function* whichExisted(
     }
   }
   read.reverse();
-  return known.map((existed) => existed ?? read.pop() === true);
+  return known.map((existed) => existed ?? read.pop() ?? missing('the version of a key'));
 }
 
 export function* readKeys(

@@ -5,6 +5,7 @@
  */
 import { crc32 } from 'node:zlib';
 import { z } from 'zod';
+import { missing } from '../../runtime/assert.ts';
 import { asBuffer } from '../database/bytes.ts';
 import type { Database, DatabaseWrite } from '../database/database.ts';
 import { DamagedStateError } from '../database/storage-error.ts';
@@ -88,7 +89,10 @@ export function manifestWrite({ identity, meta, spans, ...rest }: Manifest): Dat
   const segments = rest.segments.map(({ offset, ...segment }) => ({ place: offset, ...segment }));
   const layout: z.input<typeof schema> = { ...rest, segments, marks: spans };
   const line = Buffer.from(`${JSON.stringify(layout)}\n`);
-  const { value = Buffer.of() } = writeMeta(identity, { ...meta, timers: undefined });
+  const { value = missing('the meta record') } = writeMeta(identity, {
+    ...meta,
+    timers: undefined,
+  });
   const content = Buffer.concat([line, value]);
   return { key: MANIFEST_KEY, value: sealRecord(MANIFEST_KEY, content) };
 }

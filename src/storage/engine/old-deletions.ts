@@ -16,6 +16,7 @@ import { compareKeys, type Key, MAX_KEY_BYTES } from '../../kv/key.ts';
 import { END_OF_KEYS, isSystemKey } from '../../kv/system-records.ts';
 import { type Level, levelOf } from '../../paxos/cluster-level.ts';
 import { OLD_DELETIONS } from '../../levels/gates.ts';
+import { missing } from '../../runtime/assert.ts';
 import { readUint64, UINT64_BYTES, writeUint64 } from '../database/bytes.ts';
 import type { Database, DatabaseWrite } from '../database/database.ts';
 import { openRecord, sealRecord, type StateMeta } from '../state/state-meta.ts';
@@ -159,7 +160,7 @@ function coarsened(all: readonly DeletedRange[], maxBytes: number): DeletedRange
   const sorted = all.toSorted((one, other) => compareKeys(one.first, other.first));
   const ranges = merged(sorted, (before, { first }) => first <= before.last);
   const gaps = ranges.slice(1).map((next, at): Gap => {
-    const last = ranges[at]?.last ?? '';
+    const { last } = ranges[at] ?? missing('the range before a gap');
     const bytes = RANGE_BYTES + last.length + next.first.length;
     return { next, depth: commonLength(last, next.first), bytes, share: 0 };
   });

@@ -3,6 +3,7 @@
  * immutable and offsets are never reused, so entries never go stale. A record reuses the space of
  * the one it supersedes, so overwriting keys does not fill the ring.
  */
+import { missing } from '../../runtime/assert.ts';
 import type { Span } from './record.ts';
 
 /** Associativity of the cache: an offset hashes to a set of this many slots. */
@@ -47,7 +48,7 @@ export class RecordCache {
   peek({ length, offset }: Span): Buffer | undefined {
     const slot = this.#find(offset);
     if (slot < 0) return undefined;
-    const at = (this.#slots[slot + ADDED] ?? 0) % this.#ring.length;
+    const at = this.#field(slot, ADDED) % this.#ring.length;
     return this.#ring.subarray(at, at + length);
   }
 
@@ -57,8 +58,8 @@ export class RecordCache {
     if (record.length * LONGEST_SHARE > size || this.has(offset)) return;
     const slots = this.#slots;
     const old = superseded === undefined ? -1 : this.#find(superseded);
-    let room = old < 0 ? 0 : (slots[old + ROOM] ?? 0);
-    let added = old < 0 ? 0 : (slots[old + ADDED] ?? 0);
+    let room = old < 0 ? 0 : this.#field(old, ROOM);
+    let added = old < 0 ? 0 : this.#field(old, ADDED);
     if (old >= 0) slots[old] = 0;
     if (room < record.length) {
       room = Math.min(size, record.length + SPARE_BYTES);
@@ -82,7 +83,7 @@ export class RecordCache {
     let oldest = first;
     for (let slot = first; slot < first + SLOT_NUMBERS * SET_SLOTS; slot += SLOT_NUMBERS) {
       if (slots[slot] === 0) return slot;
-      if ((slots[slot + ADDED] ?? 0) < (slots[oldest + ADDED] ?? 0)) oldest = slot;
+      if (this.#field(slot, ADDED) < this.#field(oldest, ADDED)) oldest = slot;
     }
     return oldest;
   }
@@ -92,9 +93,13 @@ export class RecordCache {
     const first = this.#firstSlot(offset);
     for (let slot = first; slot < first + SLOT_NUMBERS * SET_SLOTS; slot += SLOT_NUMBERS) {
       if (this.#slots[slot] !== offset + 1) continue;
-      if (this.#added - (this.#slots[slot + ADDED] ?? 0) <= this.#ring.length) return slot;
+      if (this.#added - this.#field(slot, ADDED) <= this.#ring.length) return slot;
     }
     return -1;
+  }
+
+  #field(slot: number, field: number): number {
+    return this.#slots[slot + field] ?? missing('a slot of the record cache');
   }
 
   #firstSlot(offset: number): number {

@@ -1,4 +1,5 @@
 /** Finds records, in memory or on the disk, and follows their links back to older versions. */
+import { missing } from '../../runtime/assert.ts';
 import { damagedRecord, readRecord, type Span, type StoredRecord } from './record.ts';
 import type { RecordCache } from './record-cache.ts';
 import type { Segments } from './segments.ts';
@@ -56,7 +57,7 @@ export class RecordReader {
     return batch.map((pointer, at) => found[at] ?? this.#cached(pointer, parts.pop()));
   }
 
-  #cached(pointer: Pointer, bytes: Buffer = Buffer.of()): StoredRecord {
+  #cached(pointer: Pointer, bytes: Buffer = missing('the bytes of a record')): StoredRecord {
     const record = recordOf(pointer, bytes, this.#segments.salt);
     this.#hasRead = true;
     this.#cache.add(pointer.offset, bytes);

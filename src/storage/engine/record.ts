@@ -18,6 +18,7 @@ import { type Item, withLifetime } from '../../kv/item.ts';
 import { type Key, MAX_KEY_BYTES } from '../../kv/key.ts';
 import type { Lifetime } from '../../kv/lifetime.ts';
 import { isSystemKey, systemKey, unprefixed } from '../../kv/system-records.ts';
+import { missing } from '../../runtime/assert.ts';
 import { writeByteString } from '../database/bytes.ts';
 import { DamagedStateError } from '../database/storage-error.ts';
 import { xxh64 } from '../xxh64.ts';
@@ -221,7 +222,7 @@ export function readRecord(bytes: Buffer, at: number, offset: number, salt: numb
   }
   const { createRevision, item, key, revision } = readContent(bytes, contentAt, end);
   const links = readLinks(bytes, at, offset, revision);
-  const role = bytes[at + ROLE_AT] ?? 0;
+  const role = bytes[at + ROLE_AT] ?? missing('the role of a verified record');
   const digestLow = readWord(bytes, at + DIGEST_AT);
   const digestHigh = readWord(bytes, at + DIGEST_AT + 4);
   // oxfmt-ignore
@@ -327,6 +328,7 @@ export function damagedRecord(offset: number, problem: string): DamagedStateErro
   return new DamagedStateError(`the state's record at byte ${offset} of its segments`, problem);
 }
 
+/** The header may be damaged or cut off here. Bytes past the end read as 0, and fail its checks. */
 function linksEnd(bytes: Buffer, at: number): number {
   return at + HEADER_BYTES + (bytes[at + LINK_BYTES_AT] ?? 0);
 }

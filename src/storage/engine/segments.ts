@@ -4,7 +4,7 @@
  * offset. Records not yet written are buffered in memory and read from there.
  */
 import type { Allocate } from '../../runtime/scratch.ts';
-import { assert } from '../../runtime/assert.ts';
+import { assert, missing } from '../../runtime/assert.ts';
 import type { FileRange, Files } from '../database/files.ts';
 import {
   damagedRecord,
@@ -219,11 +219,15 @@ export class Segments {
     if (allocate !== undefined) for (const range of ranges) range.into = allocate(range.length);
     const parts = yield ranges;
     return spans.map(({ length, offset }, number) => {
-      const { at = 0, range = 0 } = slices[number] ?? {};
+      const { at, range } = slices[number] ?? missing('the slice of a span');
       const bytes = parts[range]?.subarray(at, at + length);
       if (bytes?.length !== length) throw damagedRecord(offset, 'its segment is truncated');
       return bytes;
     });
+  }
+
+  *readOne(span: Span, allocate?: Allocate): Task<Buffer> {
+    return (yield* this.read([span], allocate))[0] ?? missing('the bytes of a span');
   }
 
   /**
@@ -238,10 +242,10 @@ export class Segments {
     allocate?: Allocate,
   ): Task<number> {
     const length = Math.min(end - from, Math.max(HEADER_BYTES, maxBytes));
-    let [bytes = Buffer.of()] = yield* this.read([{ offset: from, length }], allocate);
+    let bytes = yield* this.readOne({ offset: from, length }, allocate);
     const firstLength = Math.min(end - from, lengthAt(bytes, 0));
     if (firstLength > length)
-      [bytes = bytes] = yield* this.read([{ offset: from, length: firstLength }], allocate);
+      bytes = yield* this.readOne({ offset: from, length: firstLength }, allocate);
     let at = 0;
     let records = 0;
     do {
@@ -267,7 +271,7 @@ function lastFrom(ascending: readonly { readonly offset: number }[], offset: num
   let high = ascending.length - 1;
   while (low < high) {
     const middle = (low + high + 1) >> 1;
-    if ((ascending[middle]?.offset ?? 0) <= offset) low = middle;
+    if ((ascending[middle] ?? missing('a segment or chunk')).offset <= offset) low = middle;
     else high = middle - 1;
   }
   return low;

@@ -7,6 +7,7 @@
  */
 import { keyAfter } from '../../../kv/key-range.ts';
 import type { Key } from '../../../kv/key.ts';
+import { missing } from '../../../runtime/assert.ts';
 import { PAGE_BYTES } from './cells.ts';
 import type { IndexEntry } from './index-entry.ts';
 import { assertLeaf } from './invariants.ts';
@@ -86,7 +87,7 @@ export class KeyIndex {
 
   get(key: Key): IndexEntry | undefined {
     this.#seek(key);
-    return this.#found < 0 ? undefined : this.#leaf?.entry(this.#found);
+    return this.#found < 0 ? undefined : (this.#leaf ?? missing('a leaf')).entry(this.#found);
   }
 
   set(key: Key, entry: IndexEntry): void {

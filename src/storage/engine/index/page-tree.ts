@@ -7,7 +7,7 @@
  * free nothing. As in a B*-tree, cells are therefore redistributed among neighbouring leaves, both
  * when one is full and after removals. That keeps memory proportional to the number of keys.
  */
-import { assert } from '../../../runtime/assert.ts';
+import { assert, missing } from '../../../runtime/assert.ts';
 import {
   type Cell,
   commonLength,
@@ -180,7 +180,7 @@ export class PageTree {
       if (leaf !== old) parent.remove(index);
       this.#release(leaf);
     }
-    parent.children?.splice(index, leaves.length, first);
+    (parent.children ?? missing('a child page')).splice(index, leaves.length, first);
     first.parent = parent;
     this.account(parent, first.live, first.deleted, first.highestRevision);
     for (const [at, leaf] of others.entries()) this.#addLeaf(others[at - 1] ?? first, leaf);
@@ -198,7 +198,7 @@ export class PageTree {
     if (cells.length <= this.#maxCells && fitInPage(cells)) return page.setCells(cells);
     const cut = cutOf(cells, wantedCut);
     const right = this.pool.take();
-    const above = cells[cut]?.key ?? '';
+    const above = (cells[cut] ?? missing('the cell after a split')).key;
     const { children } = page;
     page.setCells(cells.slice(0, cut));
     // When an inner page splits, the key at the split point moves up to the parent.
@@ -206,7 +206,7 @@ export class PageTree {
     if (children !== undefined) adopt(right, children.splice(cut + 1));
     page.summarize();
     right.summarize();
-    const below = cells[cut - 1]?.key ?? '';
+    const below = (cells[cut - 1] ?? missing('the cell before a split')).key;
     this.#addSibling(page, children === undefined ? separatorOf(below, above) : above, right);
   }
 
@@ -271,7 +271,8 @@ export class PageTree {
     const cells = [...left.cells(), ...between, ...right.cells()];
     if (cells.length > this.#maxCells || !fitInPage(cells)) return false;
     left.setCells(cells);
-    if (left.children !== undefined) adopt(left, left.children.concat(right.children ?? []));
+    if (left.children !== undefined)
+      adopt(left, left.children.concat(right.children ?? missing('a child page')));
     left.add(right.live, right.deleted, right.highestRevision);
     if (left.children === undefined) this.#thinned.add(left);
     this.#drop(right);

@@ -10,7 +10,7 @@
  * heap.
  */
 import type { Key } from '../../../kv/key.ts';
-import { assert } from '../../../runtime/assert.ts';
+import { assert, missing } from '../../../runtime/assert.ts';
 import {
   type Cell,
   lengthBytes,
@@ -395,7 +395,7 @@ export class Page {
 function copyBytes(source: Buffer, from: number, end: number, target: Buffer, to: number): number {
   const length = end - from;
   if (length > 2 * SHORT_BYTES) source.copy(target, to, from, end);
-  else for (let i = 0; i < length; i += 1) target[to + i] = source[from + i] ?? 0;
+  else for (let i = 0; i < length; i += 1) target[to + i] = source[from + i] ?? missing('a byte');
   return length;
 }
 

@@ -1,5 +1,5 @@
 /** Plans an even redistribution of cells among sibling leaves, decoding only the boundary keys. */
-import { assert } from '../../../runtime/assert.ts';
+import { assert, missing } from '../../../runtime/assert.ts';
 import { commonLength, OFFSET_BYTES, PAGE_BYTES } from './cells.ts';
 import type { CellRange, Page } from './page.ts';
 
@@ -23,12 +23,13 @@ export function redistribute(leaves: readonly Page[], pages: number, maxCells: n
       offsets.push(total);
     }
   }
+  const offsetOf = (cell: number): number => offsets[cell] ?? missing('the offset of a cell');
   const parts: Part[] = [];
   for (let first = 0; first < offsets.length - 1;) {
-    const from = offsets[first] ?? total;
+    const from = offsetOf(first);
     const until = from + (total - from) / Math.max(1, pages - parts.length);
     let end = first + 1;
-    while (end - first < maxCells && (offsets[end] ?? total) < until) end += 1;
+    while (end - first < maxCells && offsetOf(end) < until) end += 1;
     let part = partOf(leaves, first, end);
     while (!fits(part)) {
       end -= 1 + ((end - first) >> 4);
