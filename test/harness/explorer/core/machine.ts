@@ -16,7 +16,14 @@ import type { Effect, LogRecord } from '../../../../src/paxos/effects.ts';
 import { memberLeaseReadIndex } from '../../../../src/paxos/member-leases/holding.ts';
 import type { Message } from '../../../../src/paxos/messages.ts';
 import type { Epoch } from '../../../../src/paxos/membership.ts';
-import { type CoreScope, isVictimChosen, limitsOf, membershipOf, membershipsOf } from './scope.ts';
+import {
+  type CoreScope,
+  isVictimChosen,
+  limitsOf,
+  membershipOf,
+  membershipsOf,
+  sharesVotes,
+} from './scope.ts';
 
 /**
  * How far the nonces of a holder's next process are below those of the last. So an old nonce looks
@@ -44,6 +51,8 @@ export interface Machine {
   nowMs: number;
   /** The last epoch in this scope, which does not end. */
   readonly lastEpoch: Epoch;
+  /** Whether this scope has a reader, shared votes or leases. */
+  readonly hasReads: boolean;
 }
 
 export interface Held {
@@ -93,6 +102,7 @@ export function newMachine(self: ReplicaId, scope: CoreScope, hasSlowDisk: boole
     readsLeft: self === scope.reader ? 1 : 0,
     nowMs: 0,
     lastEpoch: membershipsOf(scope).length,
+    hasReads: sharesVotes(scope) || scope.holders.length > 0,
   };
 }
 

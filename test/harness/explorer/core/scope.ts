@@ -34,8 +34,8 @@ export interface CoreScope {
   /** Whether the heartbeats that a new leader sends at once are delivered. */
   readonly heartbeats: boolean;
   /**
-   * The replica that makes one linearizable read, or 0 for none. With a reader, the cluster has the
-   * newest level, and leaders share their votes with all followers.
+   * The replica that makes one linearizable read, or 0 for none. With a reader, leaders
+   * share their votes with all followers.
    */
   readonly reader: ReplicaId;
   /** Whether leaders share their votes also without a reader, which takes far fewer states. */
@@ -150,8 +150,7 @@ export function membershipOf(scope: CoreScope): Membership {
   }));
   const voters = replicas - nonVoting.length;
   const quorums = phase2 === 0 ? majorities(voters) : { phase1: voters - phase2 + 1, phase2 };
-  const level = sharesVotes(scope) || holders.length > 0 ? { level: NEWEST_LEVEL } : {};
-  return { clusterId: '0'.repeat(32), epoch: 1, members, quorums, ...level };
+  return { clusterId: '0'.repeat(32), epoch: 1, members, quorums, level: NEWEST_LEVEL };
 }
 
 function memberOf(id: ReplicaId, role: Member['role']): Member {

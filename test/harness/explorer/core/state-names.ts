@@ -37,8 +37,8 @@ export function nameMachine(machine: Machine): string {
     canFetch(machine) ? nameSources(core) : '',
     machine.campaignsLeft > 0 ? core.election.highestRound : '',
     nameLeadership(machine),
-    nameReads(machine),
-    nameQuorums(core),
+    machine.hasReads ? nameReads(machine) : '',
+    machine.hasReads ? nameQuorums(core) : '',
     machine.nowMs,
     nameLeases(machine),
     [...disk.epochs]
@@ -69,10 +69,9 @@ function nameLeadership({ commandsLeft, core, lastEpoch }: Machine): string {
   return mayStop && role.name === 'leader' ? `own from ${role.firstOwnSlot}` : '';
 }
 
-/** What decides how a read is served. Only scopes with a reader, shared votes or leases have a level. */
+/** What decides how a read is served. */
 function nameReads({ core, readsLeft }: Machine): string {
-  const { election, membership, role } = core;
-  if (membership.level === undefined) return '';
+  const { election, role } = core;
   const asks = readsLeft > 0 ? `asks ${election.leader} ${formatBallot(election.heard)}` : '';
   if (role.name !== 'leader') return asks;
   const { firstOwnSlot, sharedUpTo } = role;
@@ -82,13 +81,7 @@ function nameReads({ core, readsLeft }: Machine): string {
 }
 
 /** The votes and confirmations that a follower has collected. */
-function nameQuorums({
-  learner: { chosenUpTo },
-  membership,
-  reads: { quorumRead },
-  tally,
-}: CoreState): string {
-  if (membership.level === undefined) return '';
+function nameQuorums({ learner: { chosenUpTo }, reads: { quorumRead }, tally }: CoreState): string {
   return JSON.stringify([
     formatBallot(tally.ballot),
     Math.max(tally.leaderUpTo, chosenUpTo),

@@ -39,7 +39,7 @@ import { CALM, ONE_SLOT, STOP, READ, FOUR, COMES_BACK, outcomeOf } from './core-
 describe('the core at small scope', () => {
   test.each([
     ['one slot', ONE_SLOT, 2_461],
-    ['one slot, with the first heartbeats', { ...ONE_SLOT, heartbeats: true }, 16_517],
+    ['one slot, with the first heartbeats', { ...ONE_SLOT, heartbeats: true }, 49_849],
     ['one slot, with one duplicated message', { ...ONE_SLOT, duplicates: 1 }, 15_091],
     ['one slot, one crash', { ...ONE_SLOT, crashes: 1 }, 34_026],
     ['one proposer that crashes and restarts', COMES_BACK, 1_155],
