@@ -15,7 +15,7 @@ const MODULES = [
   '../test/harness/explorer/explorer.ts',
   '../test/harness/explorer/core/core-system.ts',
 ];
-const FOLDERS = ['../test/harness/explorer', '../test/harness/checkers', 'paxos'];
+const FOLDERS = ['../test/harness/explorer', '../test/harness/checkers', 'paxos', 'runtime'];
 const BUGS = [...CORE_BUGS, ...EPOCH_BUGS, ...FOLLOWER_BUGS];
 
 describe('the explorer finds the planted bug', () => {

@@ -12,7 +12,7 @@ describe('a broken rule is noticed', () => {
     const { explore, PaxosExample } = await importMutant<Modules>(
       [{ file, find, replace }],
       ['../test/harness/explorer/explorer.ts', SYSTEM],
-      ['../test/harness/explorer', '../test/harness/checkers', 'paxos'],
+      ['../test/harness/explorer', '../test/harness/checkers', 'paxos', 'runtime'],
     );
     const report = explore(new PaxosExample(), { limits: { maxStates: 100_000 } });
     expect(report).toMatchObject(shows);

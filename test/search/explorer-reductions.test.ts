@@ -87,7 +87,7 @@ describe('the reductions', () => {
     const { CoreSystem: Plain, explore: search } = await importMutant<Modules>(
       WHOLE_NAMES,
       ['../test/harness/explorer/core/core-system.ts', '../test/harness/explorer/explorer.ts'],
-      ['../test/harness/explorer', '../test/harness/checkers', 'paxos'],
+      ['../test/harness/explorer', '../test/harness/checkers', 'paxos', 'runtime'],
     );
     for (const scope of [COMES_BACK, ONE_SLOT, ...OF_FOLLOWERS]) {
       const system = new Plain(scope);
