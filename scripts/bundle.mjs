@@ -8,7 +8,8 @@
  *   dist/embed    `synod/server` and `synod/paxos`, in the same two formats
  *   dist/ui       the web UI and the course (bundle-ui.mjs)
  *
- * The `dependencies` of package.json stay out of these bundles: Node loads them from node_modules.
+ * The `dependencies` of package.json stay out of these bundles, except `INLINED`: Node loads them
+ * from node_modules.
  */
 import { chmodSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -27,7 +28,11 @@ const ENTRY_POINTS = {
 };
 const COMMON_JS = '{ "type": "commonjs" }\n';
 const { dependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
-const PACKAGES = Object.keys(dependencies).map((name) => new RegExp(`^${name}(/|$)`));
+/** Loading this package would add 15 ms to each command, for one small function. */
+const INLINED = '@exodus/bytes';
+const PACKAGES = Object.keys(dependencies)
+  .filter((name) => name !== INLINED)
+  .map((name) => new RegExp(`^${name}(/|$)`));
 
 await bundleServer();
 await bundleCli();

@@ -4,6 +4,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { fileText } from '../src/config/text-encoding.ts';
 import { messageOf } from '../src/runtime/errors.ts';
 import { oneOf, wholeNumber } from '../src/process/command-line/option-values.ts';
 import {
@@ -132,7 +133,10 @@ function checkFile(
   { limits, explain }: { limits: SearchLimits; explain: boolean },
 ): Result {
   try {
-    const { text, findings, result } = check(textOf(file), limits);
+    const { text, findings, result } = check(
+      fileText('the file', readFileSync(pathOf(file))),
+      limits,
+    );
     process.stdout.write(`${file} ${text}\n`);
     const told = findings.map((finding) => `${finding}\n`.replaceAll(/^(?=.)/gm, '  '));
     if (explain) process.stdout.write(told.join(''));
@@ -163,16 +167,6 @@ function promised(reportOf: (events: readonly HistoryEvent[]) => Report): Check 
       findings: findings.map((finding) => finding.text),
     };
   };
-}
-
-/** Throws unless the file is UTF-8. A byte order mark is ignored. */
-function textOf(file: string): string {
-  const bytes = readFileSync(pathOf(file));
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
-  } catch (error) {
-    throw new Error(`not UTF-8: ${messageOf(error)}`, { cause: error });
-  }
 }
 
 /**

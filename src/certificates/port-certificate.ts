@@ -4,9 +4,9 @@
  * validation.ts reports.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
-import { readFileSync, type Stats, statSync } from 'node:fs';
+import { type Stats, statSync } from 'node:fs';
 import { isPrivate } from '../config/secret.ts';
-import { fileText } from '../config/text-encoding.ts';
+import { readFileText } from '../config/text-encoding.ts';
 import { messageOf } from '../runtime/errors.ts';
 
 /** The paths of a port's TLS files, from its settings. */
@@ -119,7 +119,7 @@ function textOf(setting: string, file: string): string {
   if (size > MAX_FILE_BYTES) {
     throw new Refusal(`${setting}: ${file} is too large for a certificate`);
   }
-  return reading(setting, () => fileText(readFileSync(file)));
+  return reading(setting, () => readFileText(file));
 }
 
 function statOf(setting: string, file: string): Stats {

@@ -1,9 +1,8 @@
 /** Stores the CLI's contexts: named clusters, each with its endpoints and credential files. */
-import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { isObject } from '../client/json.ts';
 import { nearestOf } from '../config/nearest-name.ts';
-import { fileText } from '../config/text-encoding.ts';
+import { readFileText } from '../config/text-encoding.ts';
 import { messageOf } from '../runtime/errors.ts';
 import { UsageError } from '../process/exit-status.ts';
 import type { CredentialFiles } from './credentials.ts';
@@ -33,7 +32,7 @@ export function readContexts(environment: NodeJS.ProcessEnv): Contexts {
   let file = 'the contexts file';
   try {
     file = contextsFile(environment);
-    const json: unknown = JSON.parse(fileText(readFileSync(file)));
+    const json: unknown = JSON.parse(readFileText(file));
     if (isContexts(json)) return json;
     throw new Error('it is not a list of contexts');
   } catch (error) {

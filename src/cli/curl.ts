@@ -1,8 +1,8 @@
 /** Chooses the options and headers of the command that `--curl` prints. */
 import { isUtf8 } from 'node:buffer';
+import { durationMs } from '../client/duration.ts';
 import { onTerminal } from '../process/terminal-text.ts';
 import { formatCurl } from '../client/curl.ts';
-import { msIn } from '../client/environment.ts';
 import { shellWord } from '../client/shell-words.ts';
 
 export interface CurlOptions {
@@ -27,7 +27,8 @@ export function curlCommand(url: string, init: RequestInit, options: CurlOptions
     const file = options[name];
     if (file !== undefined) words.push(`--${name}`, file);
   }
-  if (options.timeout !== undefined) words.push('--max-time', `${msIn(options.timeout) / 1000}`);
+  if (options.timeout !== undefined)
+    words.push('--max-time', `${durationMs(options.timeout) / 1000}`);
   for (const [name, value] of new Headers(init.headers)) {
     const isGenerated = name === IDEMPOTENCY_KEY && options.idempotencyKey === undefined;
     if (name !== TOKEN && !isGenerated) words.push('-H', `${name}: ${value}`);

@@ -1,5 +1,5 @@
 /** Parses and formats human-readable durations and numbers. */
-import { msIn } from '../client/environment.ts';
+import { durationMs } from '../client/duration.ts';
 import { UsageError } from '../process/exit-status.ts';
 
 const LONG_UNITS = [
@@ -11,7 +11,7 @@ const LONG_UNITS = [
 
 /** Rounds an API duration for display: `18856ms` becomes `18.9 s`. */
 export function roundedDuration(text: string): string {
-  const ms = msIn(text);
+  const ms = durationMs(text);
   if (Number.isNaN(ms)) return text;
   if (ms < 1000) return `${ms} ms`;
   const tenths = Math.round(ms / 100);
@@ -29,7 +29,7 @@ export function roundedDuration(text: string): string {
 
 /** Parses a positive duration into milliseconds. `option` is used in the error message. */
 export function parseDuration(option: string, text: string): number {
-  const ms = msIn(text);
+  const ms = durationMs(text);
   if (ms > 0) return ms;
   throw new WrongDuration(option, text);
 }
@@ -48,7 +48,7 @@ export class WrongDuration extends UsageError {
 
 /** Parses a wait time into milliseconds. Unlike other durations, it may be 0. */
 export function parseWait(option: string, text: string): number {
-  return /^0(ms|s|m|h)?$/.test(text) ? 0 : parseDuration(option, text);
+  return text === '0' || durationMs(text) === 0 ? 0 : parseDuration(option, text);
 }
 
 export function parseWhole(option: string, text: string, least = 0): number {

@@ -1,7 +1,6 @@
 /** Reads standard input and user-supplied text files. */
 import { readFileSync } from 'node:fs';
-import { TextDecoder } from 'node:util';
-import { encodingOf, fileText } from '../config/text-encoding.ts';
+import { fileText, readFileText } from '../config/text-encoding.ts';
 import { messageOf } from '../runtime/errors.ts';
 import { UsageError } from '../process/exit-status.ts';
 
@@ -28,21 +27,16 @@ export async function readTextFile(file: string | undefined): Promise<string> {
 
 export function decodeText(bytes: Uint8Array): string {
   try {
-    return decoderFor(bytes).decode(bytes);
-  } catch {
-    throw new UsageError('the text is not UTF-8: save it as UTF-8');
+    return fileText('the text', bytes);
+  } catch (error) {
+    throw new UsageError(messageOf(error));
   }
-}
-
-/** Returns a strict decoder for the file that begins with these bytes. */
-export function decoderFor(head: Uint8Array): TextDecoder {
-  return new TextDecoder(encodingOf(head), { fatal: true });
 }
 
 /** Reads the file named by an option. Errors mention the option. */
 export function readNamed(option: string, file: string): string {
   try {
-    return fileText(readFileSync(file));
+    return readFileText(file);
   } catch (error) {
     throw new UsageError(`${option}: ${messageOf(error)}`);
   }

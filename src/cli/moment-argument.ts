@@ -1,5 +1,5 @@
 /** Parses `--to`: a revision, a time ago such as `10m`, or a time in ISO 8601. */
-import { msIn } from '../client/environment.ts';
+import { durationMs } from '../client/duration.ts';
 import { UsageError } from '../process/exit-status.ts';
 import { parseWhole } from './durations.ts';
 
@@ -17,7 +17,7 @@ const DAY_MS = 86_400_000;
 
 export function parseMoment(text: string): MomentArgument {
   if (/^\d+$/.test(text)) return { revision: parseWhole('--to', text) };
-  const agoMs = msIn(text);
+  const agoMs = durationMs(text);
   if (agoMs <= Date.now()) return { agoMs };
   if (/^\d{4}-\d\d-\d\d$/.test(text))
     throw new UsageError(`--to: add the time of day, as in ${text}T00:00`);

@@ -1,11 +1,11 @@
 /** Progress reporting: a line updated in place on a terminal, and an occasional line otherwise. */
+import { sizeText } from '../runtime/size-text.ts';
 import type { Reporter } from '../backup/reporter.ts';
 import type { Output } from './output.ts';
 
 const TERMINAL_MS = 200;
 const ELSEWHERE_MS = 10_000;
 const MS_PER_S = 1000;
-const UNITS = ['bytes', 'kB', 'MB', 'GB', 'TB'];
 
 export interface Work {
   /** The unit of progress, such as `keys`. Byte counts are scaled to larger units for display. */
@@ -65,11 +65,5 @@ export function keyCount(keys: number): string {
 
 export function amount(number: number, unit: string): string {
   if (unit !== 'bytes') return `${Math.round(number).toLocaleString('en')} ${unit}`;
-  let size = number;
-  let place = 0;
-  while (size >= MS_PER_S && place < UNITS.length - 1) {
-    size /= MS_PER_S;
-    place += 1;
-  }
-  return `${size.toLocaleString('en', { maximumFractionDigits: 1 })} ${UNITS[place]}`;
+  return sizeText(number, 1000);
 }

@@ -1,4 +1,5 @@
 /** Parses and formats sizes in bytes, such as `100MiB`. */
+import { sizeText } from '../runtime/size-text.ts';
 import { UsageError } from '../process/exit-status.ts';
 
 const SIZE = /^(\d+) ?B?$|^(\d+(?:\.\d+)?) ?([KMGT])(B|iB?)$/i;
@@ -14,11 +15,6 @@ export function parseSize(option: string, text: string): number {
 }
 
 /** Rounds a size, in the kind of unit in which `limit` was probably given. */
-export function sizeText(bytes: number, limit = bytes): string {
-  const [base, units] =
-    limit % 1000 === 0 && limit % 2 ** 20 !== 0
-      ? [1000, ['B', 'kB', 'MB', 'GB', 'TB']]
-      : [1024, ['B', 'KiB', 'MiB', 'GiB', 'TiB']];
-  const power = units.findLastIndex((_, at) => at === 0 || bytes >= base ** at);
-  return `${Number((bytes / base ** power).toFixed(1))} ${units[power]}`;
+export function limitText(bytes: number, limit = bytes): string {
+  return sizeText(bytes, limit % 1000 === 0 && limit % 2 ** 20 !== 0 ? 1000 : 1024);
 }

@@ -12,6 +12,11 @@ export function textOf(bytes: Uint8Array): string {
   return new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes);
 }
 
+/** Decodes UTF-8 for a parser: unlike `textOf`, it drops a byte order mark. */
+export function sourceOf(bytes: Uint8Array): string {
+  return new TextDecoder().decode(bytes);
+}
+
 /** One character for each byte. */
 export function toLatin1(bytes: Uint8Array): string {
   let text = '';

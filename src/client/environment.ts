@@ -1,5 +1,6 @@
 /// <reference types="node" />
 /** Reads the `SYNOD_*` environment variables, for both `connect()` and the CLI. */
+import { durationMs } from './duration.ts';
 import type { ConnectOptions } from './options.ts';
 import type { TlsOptions } from './tls.ts';
 
@@ -18,19 +19,6 @@ export const FILE_VARIABLES = {
 const LOCAL_ENDPOINTS = ['http://127.0.0.1:7600', 'http://127.0.0.1:7610', 'http://127.0.0.1:7620'];
 const CLIENT_PORT = 7600;
 const HOST_AND_PORT = /^(?:[\w.-]+|\[[\da-f:.]+\])(:\d+)?$/i;
-const MS: Readonly<Record<string, number>> = {
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-};
-
-/** Parses a duration such as `10s` into milliseconds. Returns `NaN` if it is invalid. */
-export function msIn(text: string): number {
-  const [, amount = '', unit = ''] = /^(\d{1,12})(ms|s|m|h|d)$/.exec(text) ?? [];
-  return Number(amount) * (MS[unit] ?? Number.NaN);
-}
 
 /** Completes `HOST` and `HOST:PORT` to a URL. Anything else is returned as it is. */
 export function withScheme(endpoint: string, hasTls: boolean): string {
@@ -79,13 +67,12 @@ export function fromEnvironment(given: ConnectOptions): [readonly string[], Conn
   return [endpointsIn(process.env['SYNOD_ENDPOINTS']), options];
 }
 
-/** Decodes UTF-8 or UTF-16, like `src/config/text-encoding.ts`, which the client cannot import. */
+/** A byte order mark gives the encoding, which is otherwise UTF-8. No package may do this here. */
 function fileText(bytes: Buffer): string {
-  if (bytes.includes('-----BEGIN')) return new TextDecoder().decode(bytes);
-  const [first, second] = bytes;
-  const isLittle = (first === 0xff && second === 0xfe) || second === 0;
-  const isBig = (first === 0xfe && second === 0xff) || first === 0;
-  return new TextDecoder(isLittle ? 'utf-16le' : isBig ? 'utf-16be' : 'utf-8').decode(bytes);
+  const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)];
+  const text = new TextDecoder(encoding).decode(bytes);
+  if (!text.includes('\0')) return text;
+  throw new Error('it has zero bytes, like UTF-16 without a byte order mark: save it as UTF-8');
 }
 
 /** Rereads the token file per request, keeping the last token while the file is being replaced. */
@@ -113,6 +100,6 @@ export function isToken(text: string): boolean {
 
 function timeoutIn(text: string | undefined): number | undefined {
   if (!text) return undefined;
-  if (msIn(text) > 0) return msIn(text);
+  if (durationMs(text) > 0) return durationMs(text);
   throw new TypeError(`connect: SYNOD_TIMEOUT must be a duration such as 10s, not "${text}"`);
 }

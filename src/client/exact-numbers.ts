@@ -34,7 +34,7 @@ export class ExactNumbers {
 
   constructor(key: string, json: string) {
     this.#key = key;
-    this.#json = json.replace(/^\uFEFF/, '');
+    this.#json = json;
     this.#stored = numbered(this.#json);
     this.#moved = movedApart(this.#stored.numbers);
   }

@@ -1,6 +1,7 @@
 /** An item: a key with its value and metadata. */
+import { durationMs } from './duration.ts';
 import type { Authorship } from './authorship.ts';
-import { bytesOf, fromBase64, textOf } from './bytes.ts';
+import { bytesOf, fromBase64, sourceOf, textOf } from './bytes.ts';
 import { isObject, type JsonObject, listIn, numberIn, objectOf, textIn } from './json.ts';
 import { type Key, Keyed, keyField } from './names.ts';
 import type { BufferedResponse } from './responses.ts';
@@ -47,7 +48,7 @@ export class Item extends Keyed {
    */
   // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- as `fetch` libraries do
   json<T = unknown>(): T {
-    return JSON.parse(this.text.replace(/^\uFEFF/, ''));
+    return JSON.parse(sourceOf(this.bytes));
   }
 }
 
@@ -109,7 +110,6 @@ export function keyedOf(json: unknown): Keyed {
   return new Keyed(isObject(json) ? json : { key: json });
 }
 
-const DURATION = /^([0-9]+)(ms|s)$/;
 const MS_PER_S = 1000;
 
 /** Rounds a computed duration, because the API takes whole milliseconds. */
@@ -118,14 +118,8 @@ export function wholeMs(ms: number, round = Math.ceil): number {
   return round(Number(`${ms}`));
 }
 
-/** Formats a duration in whole ms, or in whole seconds if over the API's nine-digit limit. */
+/** Formats a duration in whole ms, or in whole seconds if that takes more than nine digits. */
 export function apiDuration(ms: number, round = Math.ceil): string {
   const whole = wholeMs(ms, round);
   return whole < 1e9 ? `${whole}ms` : `${round(whole / MS_PER_S)}s`;
-}
-
-/** Parses an API duration, which is in seconds or milliseconds. */
-export function durationMs(text: string): number {
-  const [, amount, unit] = DURATION.exec(text) ?? [];
-  return Number(amount) * (unit === 's' ? MS_PER_S : 1);
 }

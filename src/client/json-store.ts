@@ -3,6 +3,7 @@
  * output, so a transform runs once on the way from a writer to a reader.
  */
 // oxlint-disable no-thenable -- `then` is a field of the transaction API
+import { sourceOf } from './bytes.ts';
 import { check, checkOptions, FUNCTION, isRecord, jsonOf, KEY, TEXT } from './arguments.ts';
 import type { NoteOptions } from './authorship.ts';
 import { ExactNumbers } from './exact-numbers.ts';
@@ -184,7 +185,7 @@ export class JsonStore<Input = unknown, Output = Input> {
     const changeItem: Change = async (item) => {
       const { error } = item === undefined ? {} : await decode(this.#schema, item);
       if (error !== undefined) throw error;
-      const numbers = item && new ExactNumbers(item.key, item.text);
+      const numbers = item && new ExactNumbers(item.key, sourceOf(item.bytes));
       const value = await change(numbers?.parse<Input>());
       if (value === null) return null;
       const text = await this.#encode('update', key, value);

@@ -2,9 +2,10 @@
  * Implements undo for the CLI and the web UI by restoring keys to their earlier values. Each write
  * is conditional on the revision seen when the undo was planned, so no newer value is overwritten.
  */
+import { durationMs } from './duration.ts';
 import { bytesOf, fromBase64, textOf } from './bytes.ts';
 import { ConditionFailed, SynodError, Unavailable } from './errors.ts';
-import { apiDuration, durationMs } from './item.ts';
+import { apiDuration } from './item.ts';
 import type { Call } from './routes/call.ts';
 import {
   type ItemJson,

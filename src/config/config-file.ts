@@ -1,6 +1,6 @@
-/** Reads the text of a configuration file in any encoding that editors and shells use. */
+/** Reads the text of a configuration file. */
 import { readFileSync, statSync } from 'node:fs';
-import { encodingOf } from './text-encoding.ts';
+import { fileText } from './text-encoding.ts';
 import { messageOf } from '../runtime/errors.ts';
 
 type FileText =
@@ -24,21 +24,12 @@ export function rereadProblem(file: string): string | undefined {
 }
 
 export function readConfigText(file: string): FileText {
-  let bytes;
   try {
-    bytes = readFileSync(file);
+    const bytes = readFileSync(file);
+    if (bytes.length <= MAX_CONFIG_FILE_BYTES) return { type: 'text', text: fileText('it', bytes) };
+    return wrong(`is larger than ${MAX_CONFIG_FILE_BYTES} bytes: is this a configuration file?`);
   } catch (error) {
     return wrong(messageOf(error));
-  }
-  if (bytes.length > MAX_CONFIG_FILE_BYTES) {
-    return wrong(`is larger than ${MAX_CONFIG_FILE_BYTES} bytes: is this a configuration file?`);
-  }
-  const encoding = encodingOf(bytes);
-  try {
-    // The decoder removes the byte order mark.
-    return { type: 'text', text: new TextDecoder(encoding, { fatal: true }).decode(bytes) };
-  } catch {
-    return wrong(`is not valid ${encoding.toUpperCase()}: save it as UTF-8`);
   }
 }
 

@@ -76,8 +76,8 @@ type TokenRead =
   | { readonly type: 'refused'; readonly problem: string };
 
 /**
- * Reads the admin token, stripping any byte order mark that an editor added. The token must be
- * printable ASCII without spaces, because clients send it in a header.
+ * Reads the admin token. It must be printable ASCII without spaces, because clients send it in a
+ * header.
  */
 export function readAdminToken(file: string | undefined, variable: string | undefined): TokenRead {
   const read = readSecret(file, variable, ADMIN_TOKEN);
@@ -121,7 +121,10 @@ function readSecretFile(file: string, { setting }: SecretNames): SecretRead {
     // A cluster secret is any bytes, and decoding it would split replicas of different versions.
     // A file that fills the buffer stays as it is too, to be refused for its length.
     const isText = setting === 'adminTokenFile' && length < bytes.length;
-    return checked(`${setting}: ${file}`, isText ? Buffer.from(fileText(read)) : read);
+    return checked(
+      `${setting}: ${file}`,
+      isText ? Buffer.from(fileText(file, read, { fatal: false })) : read,
+    );
   } catch (error) {
     return refused(messageOf(error));
   } finally {

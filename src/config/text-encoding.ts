@@ -1,19 +1,32 @@
-/** The encodings of files that users write. Windows editors and shells often choose UTF-16. */
+/** Turns users' files into text. A byte order mark gives the encoding, which is otherwise UTF-8. */
+import { readFileSync } from 'node:fs';
+import { TextDecoder } from 'node:util';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 
-/**
- * Detects a file's encoding from its byte order mark. Without one, UTF-16 is recognized by the zero
- * byte in the first character, which is always ASCII.
- */
-export function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be';
-  return 'utf-8';
+/** A decoder for the file that begins with `head`. It drops the mark. */
+export function decoderFor(head: Uint8Array, fatal = true): TextDecoder {
+  return new TextDecoder(getBOMEncoding(head) ?? 'utf-8', { fatal });
+}
+
+/** Decodes a file, or throws an error that begins with `name`. */
+export function fileText(name: string, bytes: Uint8Array, { fatal = true } = {}): string {
+  const decoder = decoderFor(bytes, fatal);
+  let text: string;
+  try {
+    text = decoder.decode(bytes);
+  } catch {
+    throw new Error(`${name} is not ${decoder.encoding.toUpperCase()}: save it as UTF-8`);
+  }
+  if (!text.includes('\0')) return text;
+  throw new Error(
+    `${name} has zero bytes, like UTF-16 without a byte order mark: save it as UTF-8`,
+  );
 }
 
 /**
- * Decodes a file such as a token or a certificate, without its byte order mark. Invalid bytes
- * become U+FFFD, because the comments in a PEM file may be in any encoding.
+ * Reads a file such as a token or a certificate. Invalid bytes become U+FFFD, because the comments
+ * in a PEM file may be in any encoding.
  */
-export function fileText(bytes: Buffer): string {
-  return new TextDecoder(bytes.includes('-----BEGIN') ? 'utf-8' : encodingOf(bytes)).decode(bytes);
+export function readFileText(file: string): string {
+  return fileText(file, readFileSync(file), { fatal: false });
 }

@@ -1,8 +1,8 @@
 /** `synod dev`: runs replicas on this machine, restarts them, and prints their logs. */
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import type { ConfigSources } from '../config/setting-sources.ts';
-import { fileText } from '../config/text-encoding.ts';
+import { readFileText } from '../config/text-encoding.ts';
 import { messageOf } from '../runtime/errors.ts';
 import { onEndSignals } from '../process/signals.ts';
 import { complain, LogOutput, openStandardOutput } from '../process/log-output.ts';
@@ -112,7 +112,7 @@ export async function runCluster(
 function useOwnToken(folder: string, launcher: Launcher, given: Credentials): string | undefined {
   const file = adminTokenFileOf(folder);
   if (given.token !== undefined || !existsSync(file)) return undefined;
-  const token = fileText(readFileSync(file)).trim();
+  const token = readFileText(file).trim();
   useCredentials({ ...given, token });
   launcher.shareToken(token);
   return file;

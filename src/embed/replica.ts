@@ -1,10 +1,9 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 /** A persistent replica that runs alongside an application and is restarted when it fails. */
-import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { type Client, connect, type ConnectOptions } from '../client/client.ts';
 import { pause } from '../client/cutoff.ts';
-import { fileText } from '../config/text-encoding.ts';
+import { readFileText } from '../config/text-encoding.ts';
 import { type Child, findProgram, type LogEntry, startChild } from './child-process.ts';
 
 interface Address {
@@ -211,5 +210,5 @@ function clientOf(settings: ReplicaSettings): Client {
 }
 
 function read(file: string | undefined): string | undefined {
-  return file === undefined ? undefined : fileText(readFileSync(file));
+  return file === undefined ? undefined : readFileText(file);
 }

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { type CertificateFiles, readCertificate } from '../../src/certificates/port-certificate.ts';
 import { readSources } from '../house/source.ts';
 import { TestCa } from '../support/certificates.ts';
-import { encodingsOf } from '../support/encodings.ts';
+import { encodingsOf, inUtf16 } from '../support/encodings.ts';
 
 function problemOf(files: CertificateFiles): string {
   const read = readCertificate('tls.client', files);
@@ -52,11 +52,15 @@ test('docs/guide/tls.md explains messages that exist', () => {
   expect(messages.filter((message) => !source.includes(message))).toEqual([]);
 });
 
-test('PEM files may be UTF-16, or have a comment in UTF-16 before their ASCII', async () => {
+test('PEM files may be UTF-16, with a byte order mark, or have a comment in Latin-1', async () => {
   const files = await (await TestCa.create()).certify();
   for (const file of Object.values(files)) {
     const pem = readFileSync(file, 'utf8');
-    const mixed = Buffer.concat([Buffer.from('\uFEFF# ours', 'utf16le'), Buffer.from(`\n${pem}`)]);
+    const mixed = Buffer.from(`# Zürich\n${pem}`, 'latin1');
+    for (const bytes of inUtf16(pem)) {
+      writeFileSync(file, bytes);
+      expect(problemOf(files)).toContain('like UTF-16 without a byte order mark');
+    }
     for (const bytes of [mixed, ...encodingsOf(pem)]) {
       writeFileSync(file, bytes);
       expect(problemOf(files)).toBe('none');

@@ -54,7 +54,6 @@ describe('import reads an export', () => {
     ['with empty lines', `\n\n${text.replaceAll('\n', '\n\n')}`],
     ['in UTF-16, as PowerShell redirects it', utf16],
     ['in UTF-16 with the other order of bytes', Buffer.from(utf16).swap16()],
-    ['in UTF-16 without a byte order mark', utf16.subarray(2)],
     ['compressed', gzipSync(utf16)],
     ['joined from files with a byte order mark each', `\uFEFF${LINES.join('\r\n\uFEFF')}`],
     [
@@ -198,6 +197,7 @@ test.each(
     [range([kv('YQ=='), kv('Yg==')]), '--keys-only'],
     [`{${HEADER},"count":3}`, 'etcd only counted the keys'],
     [Buffer.from(third('"value":"é"'), 'latin1'), 'line 3 is not UTF-8'],
+    [Buffer.from(`{${HEADER}}`, 'utf16le'), 'like UTF-16 without a byte order mark'],
     [utf16.subarray(0, -1), 'is not valid UTF-16'],
     [gzipSync(text).subarray(0, -9), 'the compressed file is corrupt'],
   ].map(([content = '', message]) => ({ content, message: String(message) })),

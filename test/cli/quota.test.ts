@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { deleteQuota, listQuotas, setQuota } from '../../src/cli/cluster/quota.ts';
 import { parseWhole } from '../../src/cli/durations.ts';
-import { parseSize, sizeText } from '../../src/cli/sizes.ts';
+import { limitText, parseSize } from '../../src/cli/sizes.ts';
 import { startStore } from '../client/store.ts';
 import { eventually } from '../support/until.ts';
 import { run } from './undo-commands.ts';
@@ -15,7 +15,7 @@ test.each([
   ['500mi', 524_288_000, '500 MiB'],
   ['1.5 GB', 1_500_000_000, '1.5 GB'],
 ])('%s is %d bytes, shown as %s', (text, bytes, shown) => {
-  expect([parseSize('--bytes', text), sizeText(bytes)]).toEqual([bytes, shown]);
+  expect([parseSize('--bytes', text), limitText(bytes)]).toEqual([bytes, shown]);
 });
 
 test('a whole number may have its thousands grouped, as tables print it', () => {

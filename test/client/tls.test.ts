@@ -4,7 +4,7 @@ import { createServer as createPlainServer } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { connect } from '../../src/client/client.ts';
 import { TestCa } from '../support/certificates.ts';
-import { encodingsOf } from '../support/encodings.ts';
+import { encodingsOf, inUtf16 } from '../support/encodings.ts';
 
 /** A server with TLS that answers every request like a replica with seven keys. */
 async function startTls(options: ServerOptions, token?: string): Promise<string> {
@@ -87,5 +87,9 @@ test('the token and PEM files that the environment names may be UTF-16', async (
     }
     await using store = connect();
     expect(await store.count()).toBe(7);
+  }
+  for (const bytes of inUtf16(ca)) {
+    writeFileSync(`${testCa.folder}/CACERT`, bytes);
+    expect(() => connect()).toThrow(/SYNOD_CACERT.*without a byte order mark/);
   }
 });

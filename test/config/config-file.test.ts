@@ -33,8 +33,6 @@ describe('a file is read in the encoding in which it was saved', () => {
     ['UTF-8 with a byte order mark', Buffer.from(`\ufeff${named}`)],
     ['UTF-16, little-endian', Buffer.from(`\ufeff${named}`, 'utf16le')],
     ['UTF-16, big-endian', swapped(`\ufeff${named}`)],
-    ['UTF-16 without a mark, little-endian', Buffer.from(named, 'utf16le')],
-    ['UTF-16 without a mark, big-endian', swapped(named)],
     ['line ends of Windows', Buffer.from(named.replaceAll('\n', '\r\n'))],
     ['line ends of old Macs', Buffer.from(named.replaceAll('\n', '\r'))],
   ])('%s', (_name, bytes) => {
@@ -43,8 +41,10 @@ describe('a file is read in the encoding in which it was saved', () => {
   });
 
   test('a file in any other encoding is refused, because names would be garbled', () => {
-    expect(load(Buffer.from(named, 'latin1'))).toBe('is not valid UTF-8: save it as UTF-8');
-    expect(load(Buffer.from([0xff, 0xfe, 0x7b]))).toMatch(/^is not valid UTF-16LE: save it/);
+    expect(load(Buffer.from(named, 'latin1'))).toBe('it is not UTF-8: save it as UTF-8');
+    expect(load(Buffer.from([0xff, 0xfe, 0x7b]))).toMatch(/^it is not UTF-16LE: save it/);
+    for (const bytes of [Buffer.from(SAMPLE, 'utf16le'), swapped(SAMPLE)])
+      expect(load(bytes)).toMatch(/like UTF-16 without a byte order mark: save it as UTF-8$/);
   });
 });
 

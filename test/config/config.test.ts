@@ -466,6 +466,16 @@ test('a secret file is taken as bytes, even if it looks like UTF-16', () => {
 describe('the admin token', () => {
   const TOKEN = 'canary+canary/canary==';
 
+  test.each([
+    ['\uFEFFfifteen-bytes-x', /must have .* not 15$/],
+    [TOKEN, /wide has zero bytes, like UTF-16 without a byte order mark/],
+  ])('is refused and not repeated if it is %j in UTF-16', (text, expected) => {
+    const adminTokenFile = write('wide', Buffer.from(text, 'utf16le'));
+    const problem = refused({ file: { ...GOOD, adminTokenFile } });
+    expect(problem).toMatch(expected);
+    expect(problem).not.toMatch(/canary|fifteen/);
+  });
+
   test('comes from a file or from SYNOD_ADMIN_TOKEN, and there is none by default', () => {
     expect(accepted({}).adminToken).toBeUndefined();
     for (const text of [TOKEN, `${TOKEN}\n`, `${TOKEN}\r\n`].flatMap(encodingsOf)) {
@@ -484,7 +494,6 @@ describe('the admin token', () => {
     ['two words', 'canary-canary canary-canary'],
     ['two lines', 'canary-canary-1\ncanary-canary-2'],
     ['not ASCII', 'canary-canary-canary-é'],
-    ['too short in UTF-16', 'fifteen-bytes-x'.replaceAll(/./g, '$&\0')],
     ['too long in UTF-16', 'c\0'.repeat(5000)],
   ])('is refused and not repeated if it is %s', (_name, text) => {
     const file = write('wrong-admin', text);

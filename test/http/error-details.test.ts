@@ -31,7 +31,7 @@ test.each<[string, string, CallOptions, string]>([
     'POST',
     '/v1/leases',
     json('{"ttl":"30"}'),
-    '`ttl` must be a duration such as 30s (a whole number and one unit: ms, s, m or h), above zero and at most ten years, not the string "30"',
+    '`ttl` must be a duration such as 30s (a whole number and one unit: ms, s, m, h or d), above zero and at most ten years, not the string "30"',
   ],
   ['POST', '/v1/leases', json('{}'), '`ttl` is missing'],
   ['POST', '/v1/leases', json('[]'), 'the body must be an object, not a list'],
@@ -80,7 +80,7 @@ test.each<[string, string, CallOptions, string]>([
     'PUT',
     '/v1/kv/a?ttl=30',
     { body: '' },
-    '`ttl` must be a duration such as 30s (a whole number and one unit: ms, s, m or h), above zero and at most ten years, not "30"',
+    '`ttl` must be a duration such as 30s (a whole number and one unit: ms, s, m, h or d), above zero and at most ten years, not "30"',
   ],
   [
     'GET',

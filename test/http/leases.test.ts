@@ -38,6 +38,12 @@ describe('a lease', () => {
     expect(json(response)).toEqual({ id: '1', ttl: '10s', remaining: '10s', keys: [] });
   });
 
+  test('takes its time in days, as the CLI does', async () => {
+    expect(json(await grant('"30d"'))).toMatchObject({ ttl: '2592000s' });
+    await call(http.port, 'PUT', '/v1/kv/a?ttl=30d&timeout=1d', { body: 'x' });
+    expect((await call(http.port, 'GET', '/v1/kv/a')).headers.get('synod-ttl')).toBe('2592000s');
+  });
+
   test('shows its remaining time and its keys', async () => {
     await grant();
     await call(http.port, 'PUT', '/v1/kv/b?lease=1', { body: 'x' });

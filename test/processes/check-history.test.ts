@@ -128,7 +128,7 @@ it('names the line that it cannot read, and continues with the next file', async
   const [first, second, third, fourth, fifth] = stderr.split('\n');
   expect(first).toContain(`${half}: line 3 of the history: `);
   expect(second).toBe(`${twice}: line 3: no such call of its process is open`);
-  expect(third).toContain(`${bytes}: not UTF-8`);
+  expect(third).toContain(`${bytes}: the file is not UTF-8`);
   expect(fourth).toBe(`${other}: line 1: a register has no append of 1`);
   expect(fifth).toContain('ENOENT');
 });

@@ -25,6 +25,10 @@ const LOWER_BOUNDS = ['minimum', 'exclusiveMinimum', 'minLength', 'minItems', 'm
 const UPPER_BOUNDS = ['maximum', 'exclusiveMaximum', 'maxLength', 'maxItems', 'maxProperties'];
 const OTHER_RULES = ['pattern', 'format', 'not', 'if', 'then', 'else', 'uniqueItems'];
 const NOTHING: Json = {};
+/** Patterns of earlier documents, each with a later one that matches all that it does. */
+const WIDER_PATTERNS: ReadonlyMap<string, string> = new Map([
+  [JSON.stringify('^(\\d{1,9})(ms|s|m|h)$'), JSON.stringify('^(\\d{1,12})(ms|s|m|h|d)$')],
+]);
 
 function objectAt(json: Json | undefined, name: string): Json {
   const value = json?.[name];
@@ -288,6 +292,7 @@ function stricter(was: Shape, is: Shape): readonly string[] {
   for (const [rule, text] of is.rules) {
     const before = was.rules.get(rule);
     if (before !== undefined && isWithin(rule, Number(before), Number(text))) continue;
+    if (before !== undefined && WIDER_PATTERNS.get(before) === text) continue;
     if (before !== text) lines.push(`has ${rule} ${text}, not ${before ?? 'any'}`);
   }
   return lines;

@@ -1,8 +1,9 @@
-/** A text as the editors and shells of Windows save it: UTF-8 or UTF-16, marked or not. */
+/** A text as the editors and shells of Windows save it: UTF-8, or anything with a byte order mark. */
 export function encodingsOf(text: string): readonly Buffer[] {
-  return [text, `\uFEFF${text}`].flatMap((one) => [
-    Buffer.from(one),
-    Buffer.from(one, 'utf16le'),
-    Buffer.from(one, 'utf16le').swap16(),
-  ]);
+  return [Buffer.from(text), Buffer.from(`\uFEFF${text}`), ...inUtf16(`\uFEFF${text}`)];
+}
+
+/** Both byte orders, without adding a mark. */
+export function inUtf16(text: string): readonly Buffer[] {
+  return [Buffer.from(text, 'utf16le'), Buffer.from(text, 'utf16le').swap16()];
 }

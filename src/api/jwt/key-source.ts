@@ -4,7 +4,7 @@ import { readFile, stat } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { get } from 'node:https';
 import type { IssuerSettings } from '../../config/jwt-settings.ts';
-import { encodingOf } from '../../config/text-encoding.ts';
+import { fileText } from '../../config/text-encoding.ts';
 import { messageOf } from '../../runtime/errors.ts';
 import { parseKeys, type PublicKey } from './public-keys.ts';
 
@@ -67,8 +67,7 @@ async function readSetting<Value>(
     const found = await stat(file);
     if (!found.isFile()) throw new Error('it is not a regular file');
     if (found.size > MAX_KEYS_BYTES) throw new Error(`it is larger than ${MAX_KEYS_BYTES} bytes`);
-    const bytes = await readFile(file);
-    return parse(new TextDecoder(encodingOf(bytes)).decode(bytes));
+    return parse(fileText('it', await readFile(file), { fatal: false }));
   } catch (error) {
     throw new Error(`${setting} ${file}: ${messageOf(error)}`, { cause: error });
   }

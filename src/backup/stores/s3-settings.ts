@@ -1,7 +1,6 @@
 /** How to reach a bucket, from AWS's variables and then from the profile. */
-import { readFileSync } from 'node:fs';
 import type { LookupFunction } from 'node:net';
-import { fileText } from '../../config/text-encoding.ts';
+import { readFileText } from '../../config/text-encoding.ts';
 import { messageOf } from '../../runtime/errors.ts';
 import { type Send, senderWith } from './aws-network.ts';
 import { awsVariable, readProfile } from './aws-profile.ts';
@@ -127,7 +126,7 @@ function partBytes(): number {
 
 function readCa(file: string): Buffer {
   try {
-    return Buffer.from(fileText(readFileSync(file)));
+    return Buffer.from(readFileText(file));
   } catch (error) {
     throw new StoreError('refused', `cannot read AWS_CA_BUNDLE: ${messageOf(error)}`);
   }

@@ -1,6 +1,6 @@
 /** `synod access`: tokens, and what each of them may do. */
 import { existsSync, rmSync } from 'node:fs';
-import { msIn } from '../../client/environment.ts';
+import { durationMs } from '../../client/duration.ts';
 import type {
   EtcdUser,
   IssuedToken,
@@ -16,7 +16,7 @@ import type { Call } from '../command-tree.ts';
 import { parseDuration, parseWhole, roundedDuration } from '../durations.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import type { Session } from '../session.ts';
-import { parseSize, sizeText } from '../sizes.ts';
+import { limitText, parseSize } from '../sizes.ts';
 import { ruleOf } from './rule-text.ts';
 import { createFile } from '../../runtime/user-files.ts';
 
@@ -198,7 +198,7 @@ function noteTtl({ out }: Session, ttl: string | undefined): void {
 
 function overlapSentence(overlap: string, { expired, remaining = overlap }: ListedToken): string {
   if (expired) return 'Warning: there is no overlap, because the old secret has expired.';
-  return msIn(remaining) < msIn(overlap)
+  return durationMs(remaining) < durationMs(overlap)
     ? `Warning: the overlap is only ${roundedDuration(remaining)}, because the old secret expires then.`
     : `The old secret expires in ${roundedDuration(overlap)}.`;
 }
@@ -230,7 +230,7 @@ function tokenName([name = '']: readonly string[]): string {
   return name;
 }
 
-/** Converts a duration for the API, which has no days, and at most nine digits. */
+/** Checks a duration, and writes it as the API does in its responses. */
 function durationOf(option: string, text: string | undefined): string | undefined {
   if (text === undefined) return undefined;
   const ms = parseDuration(option, text);
@@ -269,7 +269,7 @@ function showUsers(session: Session, users: readonly EtcdUser[]): void {
 }
 
 function rateTexts({ out }: Session, { bytesPerSecond, ratePerSecond }: Rates): [string, string] {
-  const bytes = out.isTerminal && bytesPerSecond ? sizeText(bytesPerSecond) : bytesPerSecond;
+  const bytes = out.isTerminal && bytesPerSecond ? limitText(bytesPerSecond) : bytesPerSecond;
   return [String(ratePerSecond ?? UNLIMITED), String(bytes ?? UNLIMITED)];
 }
 

@@ -7,7 +7,7 @@ import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { keyArgument, type KeyOptions, shownKey } from '../keys/key-argument.ts';
 import type { Session } from '../session.ts';
-import { parseSize, sizeText } from '../sizes.ts';
+import { limitText, parseSize } from '../sizes.ts';
 
 export interface PrefixOptions extends KeyOptions {
   readonly all?: boolean;
@@ -87,7 +87,7 @@ async function quotaOn(session: Session, wanted: Key): Promise<Quota | undefined
 function showQuotas({ out }: Session, quotas: readonly Quota[]): void {
   const rows = quotas.map(({ bytes, keys, maxBytes, maxKeys, prefix, prefix64 }) => {
     const size = (count: number): string =>
-      out.isTerminal ? sizeText(count, maxBytes ?? 0) : `${count}`;
+      out.isTerminal ? limitText(count, maxBytes ?? 0) : `${count}`;
     return [
       prefix === '' ? '(all keys)' : shownKey({ key: prefix, key64: prefix64 }),
       `${keys}`,

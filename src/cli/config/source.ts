@@ -1,9 +1,12 @@
 /** Reads the source of `synod diff` and `synod apply`: the keys that there should be. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
+import { messageOf } from '../../runtime/errors.ts';
+import { fileText } from '../../config/text-encoding.ts';
 import { isObject } from '../../client/json.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { printable } from '../../process/terminal-text.ts';
-import { decoderFor, readInput } from '../input.ts';
+import { readInput } from '../input.ts';
 import { ImportFile } from '../keys/import-file.ts';
 import type { Output } from '../output.ts';
 import { type Entry, refusedAt, refuseRepeated } from './entry.ts';
@@ -33,8 +36,6 @@ export interface Source {
   readonly prefix: string;
   readonly keys: readonly Wanted[];
 }
-
-const BYTE_ORDER_MARK = /^(?:efbbbf|fffe|feff)/;
 
 export async function readSource(
   name: string,
@@ -72,11 +73,10 @@ export async function readSource(
 
 function textIn(name: string, bytes: Uint8Array): string {
   try {
-    const text = decoderFor(bytes).decode(bytes);
+    const text = fileText(name === '-' ? 'the input' : name, bytes);
     return text.includes('\n') ? text : text.replaceAll('\r', '\n');
-  } catch {
-    const what = name === '-' ? 'the input' : name;
-    throw new CommandError(EXIT.failed, `${what} is not UTF-8: save it as UTF-8`);
+  } catch (error) {
+    throw new CommandError(EXIT.failed, messageOf(error));
   }
 }
 
@@ -102,7 +102,7 @@ function inFolder(folder: string, options: SourceOptions, out: Output): Source {
     return isLeftover(name);
   });
   const keys = Array.from(files, ([name, value]) => {
-    if (BYTE_ORDER_MARK.test(value.toString('hex', 0, 3)))
+    if (getBOMEncoding(value) !== null)
       out.note(
         `Warning: ${printable(name)} begins with a byte order mark, which becomes part of its value. If that is not meant, save it as UTF-8 without one.`,
       );

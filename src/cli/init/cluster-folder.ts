@@ -8,6 +8,7 @@
 import { randomBytes, X509Certificate } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
+import { readFileText } from '../../config/text-encoding.ts';
 import { makeCertificates } from '../../certificates/certificate-issuing.ts';
 import type { ConnectOptions } from '../../client/client.ts';
 import { type JsonObject, objectOf } from '../../client/json.ts';
@@ -45,7 +46,7 @@ export class ClusterFolder {
   /** The operator's credentials. The client certificate is for replicas that require one. */
   credentials(): ConnectOptions {
     const file = (name: string): string => path.join(this.path, 'operator', name);
-    const read = (name: string): string => readFileSync(file(name), 'utf8');
+    const read = (name: string): string => readFileText(file(name));
     const hasCertificate = existsSync(file('client.crt')) && existsSync(file('client.key'));
     const own = hasCertificate && { cert: read('client.crt'), key: read('client.key') };
     return { token: read('admin-token'), ca: read('ca.crt'), ...own };

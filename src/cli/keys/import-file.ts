@@ -1,8 +1,8 @@
 /** Converts a Synod, Consul or etcd export to puts. Data it cannot keep is rejected or reported. */
+import { durationMs } from '../../client/duration.ts';
 import { isObject, type JsonObject } from '../../client/json.ts';
 import { MAX_KEY_BYTES } from '../../kv/key.ts';
 import { apiDuration } from '../../client/item.ts';
-import { msIn } from '../../client/environment.ts';
 import {
   checked,
   FIELDS,
@@ -169,7 +169,7 @@ function fromSynod(json: JsonObject, place: Located): ImportedPut {
     value,
     encoding: encoding === 'base64' ? encoding : 'utf8',
     ...(typeof contentType === 'string' && { contentType }),
-    ...(typeof ttl === 'string' && { ttl: apiDuration(Math.max(1, msIn(ttl))) }),
+    ...(typeof ttl === 'string' && { ttl: apiDuration(Math.max(1, durationMs(ttl))) }),
   };
 }
 

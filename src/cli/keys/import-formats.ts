@@ -1,9 +1,9 @@
 /** The fields that the exports of Synod, Consul and etcd have, and what each may contain. */
+import { durationMs } from '../../client/duration.ts';
 import { isObject, type JsonObject } from '../../client/json.ts';
 import { nearestOf } from '../../config/nearest-name.ts';
 import { isMediaType } from '../../http/request/headers.ts';
 import { MAX_TTL_MS } from '../../kv/lifetime.ts';
-import { msIn } from '../../client/environment.ts';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
 import type { Located } from './import-json.ts';
 
@@ -30,7 +30,7 @@ const WHOLE: Rule = [
  * spellings of zero are rejected, since they probably mean "never expires".
  */
 const TTL = text(
-  (one) => one === '0ms' || (msIn(one) > 0 && msIn(one) <= MAX_TTL_MS),
+  (one) => one === '0ms' || (durationMs(one) > 0 && durationMs(one) <= MAX_TTL_MS),
   'a string with a unit, such as "600s", above 0 and at most ten years',
 );
 

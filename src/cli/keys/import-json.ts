@@ -2,12 +2,13 @@
  * Reads the JSON values in a file, even after an editor, a shell or jq has rewritten it: with a
  * byte order mark, with CRLF line endings, in UTF-16, compressed, or pretty-printed.
  */
-import { constants, isUtf8 } from 'node:buffer';
+import { constants } from 'node:buffer';
 import type { TextDecoder } from 'node:util';
+import { messageOf } from '../../runtime/errors.ts';
+import { decoderFor, fileText } from '../../config/text-encoding.ts';
 import { lineOfValue, readJsonValues } from '../../config/handwritten-json.ts';
 import { unpacked } from '../../storage/directory/input-stream.ts';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
-import { decoderFor } from '../input.ts';
 
 type Chunks = AsyncIterable<Buffer> | Iterable<Buffer>;
 
@@ -72,12 +73,11 @@ function parsed(text: string): unknown {
 /** Decodes a line. Any line may start with a byte order mark, if files were concatenated. */
 function textOf(bytes: Buffer, line: number): string {
   refuseAbove(bytes.length);
-  if (isUtf8(bytes))
-    return bytes
-      .toString()
-      .replace(/^\uFEFF/, '')
-      .replace(/\r$/, '');
-  throw new CommandError(EXIT.failed, `line ${line} is not UTF-8: save the file as UTF-8`, [FORMS]);
+  try {
+    return fileText(`line ${line}`, bytes).replace(/\r$/, '');
+  } catch (error) {
+    throw new CommandError(EXIT.failed, messageOf(error), [FORMS]);
+  }
 }
 
 function refuseAbove(chars: number): void {

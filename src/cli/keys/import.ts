@@ -1,8 +1,8 @@
 /** `synod import`: checks a whole file, and then writes its keys, several hundred at a time. */
+import { durationMs } from '../../client/duration.ts';
 import { SynodError } from '../../client/client.ts';
 import { numberIn } from '../../client/json.ts';
 import type { Call } from '../command-tree.ts';
-import { msIn } from '../../client/environment.ts';
 import { parseDuration } from '../durations.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { flagOf } from '../option-pairs.ts';
@@ -53,7 +53,7 @@ export async function importKeys(call: Call<ImportOptions>): Promise<number | vo
 
 function leasedOf(text: string | undefined): Leased | undefined {
   if (text === undefined || text === 'skip' || text === 'keep') return text;
-  if (msIn(text) > 0) return parseDuration('--leased', text);
+  if (durationMs(text) > 0) return parseDuration('--leased', text);
   throw new UsageError(`--leased: "${text}" is not skip, keep or a duration such as 60s`);
 }
 

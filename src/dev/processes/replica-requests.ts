@@ -2,12 +2,11 @@
  * Sends HTTP requests from scripts to the replicas' client ports. Credentials are process-wide,
  * because a script that needs them only talks to one cluster.
  */
-import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import type { Fetch } from '../../client/transport.ts';
 import type { Request } from '../../client/requests.ts';
 import { fetchWith } from '../../client/tls.ts';
-import { fileText } from '../../config/text-encoding.ts';
+import { readFileText } from '../../config/text-encoding.ts';
 
 export const credentialsSchema = z.strictObject({
   token: z.string().optional(),
@@ -24,8 +23,8 @@ let used: { token?: string | undefined; send?: Fetch; onRefused?: (() => void) |
 export function useCredentials({ tls, token }: Credentials, onRefused?: () => void): void {
   used = { token, onRefused };
   if (tls === undefined) return;
-  const cert = fileText(readFileSync(tls.certFile));
-  used.send = fetchWith({ ca: cert, cert, key: fileText(readFileSync(tls.keyFile)) });
+  const cert = readFileText(tls.certFile);
+  used.send = fetchWith({ ca: cert, cert, key: readFileText(tls.keyFile) });
 }
 
 /** Sets the process-wide credentials for a cluster whose replicas each have their own certificate. */

@@ -1,10 +1,10 @@
 /** Adapts the JSON tokenizer to the etcd port: counts fields, and throws `BadRequest`. */
 import { StringDecoder } from 'node:string_decoder';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { JsonTokenizer } from '../../api/json-tokenizer.ts';
 import type { Steps } from '../../api/admission/turns.ts';
 import { BadRequest, type PartCount } from './part-count.ts';
 
-const BYTE_ORDER_MARK = /^\xef\xbb\xbf/;
 /** A string with escapes is slow to parse, so it counts as this many fields towards the limit. */
 const FIELDS_OF_ESCAPED = 4;
 
@@ -16,7 +16,7 @@ export class JsonTokens extends JsonTokenizer {
 
   constructor(bytes: Buffer, count: PartCount) {
     // Decoding as Latin-1 is a plain copy. Strings are decoded as UTF-8 later, in slices.
-    super(bytes.toString('latin1', BYTE_ORDER_MARK.test(bytes.toString('latin1', 0, 3)) ? 3 : 0));
+    super(bytes.toString('latin1', getBOMEncoding(bytes) === 'utf-8' ? 3 : 0));
     this.count = count;
   }
 

@@ -1,26 +1,15 @@
-/**
- * Numbers and durations as text. A duration is a whole number and a unit: `250ms`, `30s`, `5m`,
- * `1h`.
- */
+/** Numbers and durations as text. */
+import { DURATION, durationMs } from '../../client/duration.ts';
 import { type LeaseId, MAX_TTL_MS } from '../../kv/lifetime.ts';
 
-const DURATION = /^(\d{1,9})(ms|s|m|h)$/;
 const MS_PER_S = 1000;
-const UNIT_MS: ReadonlyMap<string, number> = new Map([
-  ['ms', 1],
-  ['s', MS_PER_S],
-  ['m', 60_000],
-  ['h', 3_600_000],
-]);
 
 export const DURATION_PATTERN = DURATION.source;
 
 /** Parses a duration into ms. Returns `undefined` if it is invalid. */
 export function parseDuration(text: string): number | undefined {
-  const match = DURATION.exec(text);
-  if (match === null) return undefined;
-  const unitMs = UNIT_MS.get(match[2] ?? '');
-  return unitMs === undefined ? undefined : Number(match[1]) * unitMs;
+  const ms = durationMs(text);
+  return Number.isNaN(ms) ? undefined : ms;
 }
 
 const WHOLE = /^(0|[1-9]\d{0,15})$/;
@@ -47,7 +36,8 @@ export function parseInteger(text: string): number | undefined {
   return value === 0 ? 0 : value;
 }
 
-export const DURATION_RULE = 'a duration such as 30s (a whole number and one unit: ms, s, m or h)';
+export const DURATION_RULE =
+  'a duration such as 30s (a whole number and one unit: ms, s, m, h or d)';
 export const TTL_RULE = `${DURATION_RULE}, above zero and at most ten years`;
 
 export function parseTtlMs(text: string): number | undefined {

@@ -15,7 +15,7 @@ export const MAX_WHOLE = Number.MAX_SAFE_INTEGER;
 export const TIMEOUT = {
   type: 'duration',
   description:
-    'A shorter deadline for this request than `requestMs`: a whole number and ms, s, m or h.',
+    'A shorter deadline for this request than `requestMs`: a whole number and ms, s, m, h or d.',
 } as const satisfies Parameter;
 
 const TRACE = {

@@ -23,6 +23,9 @@ const MAX_ESCAPES = 250_000;
 /** Matches an escaped surrogate, the only way that valid UTF-8 input can produce a lone one. */
 const SURROGATE_ESCAPE = /\\u[dD][89a-fA-F]/;
 
+/** Drops a byte order mark, which RFC 8259 lets a parser ignore. */
+const UTF8 = new TextDecoder();
+
 /** Parses a JSON request body, or throws a `Problem`. Treats `__proto__` as an ordinary field. */
 export function parseJson(bytes: Uint8Array, limits: JsonLimits): unknown {
   return runToEnd(parseJsonInSteps(bytes, limits));
@@ -32,10 +35,7 @@ export function parseJson(bytes: Uint8Array, limits: JsonLimits): unknown {
 export function* parseJsonInSteps(bytes: Uint8Array, limits: JsonLimits): Steps<unknown> {
   if (!isUtf8(bytes)) throw invalidJson('the body is not UTF-8');
   if (bytes.length === 0) throw invalidJson('the body is empty: send JSON');
-  const body = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  // Windows editors begin a file with a byte order mark, which RFC 8259 lets a parser ignore.
-  const isMarked = body[0] === 0xef && body[1] === 0xbb && body[2] === 0xbf;
-  const text = body.toString('utf8', isMarked ? 3 : 0);
+  const text = UTF8.decode(bytes);
   yield;
   const names = yield* countNames(text, limits);
   yield;

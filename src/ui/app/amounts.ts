@@ -3,6 +3,8 @@
  * groups thousands, and a fraction has at most two digits: `1,5` and `1.500` mean different numbers
  * in different countries, so they are refused. Each parser returns `undefined` for such a text.
  */
+import { durationMs } from '../../client/duration.ts';
+
 export const SIZE_UNITS = { B: 1, KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30, TiB: 2 ** 40 } as const;
 /** The web UI does not print these, but the CLI does. */
 export const DECIMAL_UNITS = { kB: 1e3, MB: 1e6, GB: 1e9, TB: 1e12 } as const;
@@ -13,14 +15,14 @@ const COUNT = new RegExp(`^${WHOLE}$`);
 const SIZE = new RegExp(`^(${DECIMAL}) *([a-z]*)$`, 'i');
 const DURATION_PART = new RegExp(String.raw`(${DECIMAL}) *(\p{L}+) *`, 'guy');
 
-/** The first name of each unit is the API's, which has no days. */
-const DURATION_UNITS: readonly (readonly [ms: number, ...names: string[]])[] = [
-  [86_400_000, 'd', 'day', 'days', '天'],
-  [3_600_000, 'h', '小时'],
-  [60_000, 'm', 'min', '分钟'],
-  [1_000, 's', '秒'],
-  [1, 'ms', '毫秒'],
-];
+/** The names of each unit, from the largest. The first name is the API's. */
+const DURATION_UNITS = [
+  ['d', 'day', 'days', '天'],
+  ['h', '小时'],
+  ['m', 'min', '分钟'],
+  ['s', '秒'],
+  ['ms', '毫秒'],
+].map((names) => ({ names, ms: durationMs(`1${names[0]}`) }));
 
 /** Chinese input methods type full-width digits, commas and spaces. */
 function plain(text: string): string {
@@ -59,7 +61,7 @@ export function parseSize(text: string, bareUnit = 1): number | undefined {
 export function parseDurationMs(text: string): number | undefined {
   let [total, length, larger] = [0, 0, Infinity];
   for (const [part, digits = '', name = ''] of plain(text).matchAll(DURATION_PART)) {
-    const [unit] = DURATION_UNITS.find(([, ...names]) => names.includes(name)) ?? [];
+    const unit = DURATION_UNITS.find(({ names }) => names.includes(name))?.ms;
     if (unit === undefined || unit >= larger) return undefined;
     total += unit === 1 ? numberOf(digits) : Math.round(numberOf(digits) * unit);
     [length, larger] = [length + part.length, unit];
@@ -71,8 +73,8 @@ export function parseDurationMs(text: string): number | undefined {
 export function apiDuration(text: string): string | undefined {
   const ms = parseDurationMs(text);
   if (ms === undefined || ms === 0) return undefined;
-  const [unit = 1, name] = DURATION_UNITS.slice(1).find(([one]) => ms % one === 0) ?? [];
-  return `${ms / unit}${name}`;
+  const unit = DURATION_UNITS.find((one) => ms % one.ms === 0);
+  return unit && `${ms / unit.ms}${unit.names[0]}`;
 }
 
 /** Parses a limit with `parse`. No text, or a table's word for it, is no limit: `null`. */

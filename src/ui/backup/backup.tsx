@@ -14,7 +14,7 @@ import { UiError } from '../kit/explain.ts';
 import { Failure } from '../kit/failure.tsx';
 import { Screen, WRITE_CLUSTER } from '../kit/screen.tsx';
 import { ShownRequest } from '../kit/shown-request.tsx';
-import { sizeText } from '../kit/size.ts';
+import { sizeText } from '../../runtime/size-text.ts';
 
 const TEXT = texts(
   {

@@ -9,7 +9,7 @@ import { client, ifPresent } from '../kit/connection.ts';
 import { countText } from '../kit/figures.tsx';
 import { useReading } from '../kit/reading.ts';
 import { ReadingState } from '../kit/reading-state.tsx';
-import { sizeText } from '../kit/size.ts';
+import { sizeText } from '../../runtime/size-text.ts';
 import { linkToKey, shortName } from './key-links.tsx';
 import { byteString } from './key-name.ts';
 import { type KeyChange, readChanges, type Side } from './revision-changes.ts';

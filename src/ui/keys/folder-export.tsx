@@ -11,7 +11,7 @@ import { client } from '../kit/connection.ts';
 import { shellWord } from '../../client/shell-words.ts';
 import { UiError } from '../kit/explain.ts';
 import { Failure } from '../kit/failure.tsx';
-import { sizeText } from '../kit/size.ts';
+import { sizeText } from '../../runtime/size-text.ts';
 import { keysText } from './folder-counts.ts';
 import { keyText } from './key-name.ts';
 import { readOptions } from './quorum.tsx';

@@ -8,7 +8,7 @@ import { durationText, momentText } from '../kit/clock.ts';
 import { client } from '../kit/connection.ts';
 import { useReading } from '../kit/reading.ts';
 import { READ_CLUSTER } from '../kit/screen.tsx';
-import { sizeText } from '../kit/size.ts';
+import { sizeText } from '../../runtime/size-text.ts';
 
 const TEXT = texts(
   {

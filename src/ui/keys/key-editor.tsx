@@ -5,7 +5,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
-import { textOf } from '../../client/bytes.ts';
+import { sourceOf } from '../../client/bytes.ts';
 import { ConditionFailed } from '../../client/errors.ts';
 import { apiDuration } from '../app/amounts.ts';
 import { Dialog } from '../app/dialog.tsx';
@@ -26,7 +26,7 @@ import { type KeyWrite, type Put, putRequest } from './key-writes.ts';
 import { NoQuorum } from './quorum.tsx';
 import { ValueDiff } from './value-diff.tsx';
 import { ValueField, wrongAt } from './value-field.tsx';
-import { bytesIn, isSameBytes, withoutBom } from './value-text.ts';
+import { bytesIn, isSameBytes } from './value-text.ts';
 import type { Written } from './written-notice.tsx';
 
 const TEXT = texts(
@@ -235,7 +235,7 @@ function examine({ first }: Edit, { contentType: chosen, draft, key, ttl }: Fiel
   if (draft.type !== 'text') {
     const contentType = chosen ?? 'application/octet-stream';
     const isJson = bytes !== undefined && isJsonType(contentType);
-    const json = isJson ? { problem: jsonProblem(withoutBom(textOf(bytes))) } : undefined;
+    const json = isJson ? { problem: jsonProblem(sourceOf(bytes)) } : undefined;
     return { bytes, contentType, json, isChanged };
   }
   const contentType = chosen ?? (isMeantAsJson(draft.text, PLAIN) ? 'application/json' : PLAIN);

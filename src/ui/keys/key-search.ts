@@ -2,7 +2,7 @@
  * Fetches one page of the keys under a prefix. A page starts at a key instead of a cursor, so links
  * to it never expire. Only the start of each value is fetched, so pages stay small.
  */
-import { durationMs } from '../../client/item.ts';
+import { durationMs } from '../../client/duration.ts';
 import { pagesOf } from '../../client/listing.ts';
 import type { Key } from '../../client/names.ts';
 import type { ReadOptions } from '../../client/options.ts';

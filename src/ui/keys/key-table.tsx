@@ -5,7 +5,7 @@ import type { PreviewJson } from '../../client/routes/kv.ts';
 import { texts } from '../app/language.ts';
 import { linkTo } from '../app/route.ts';
 import { durationText, nowMs } from '../kit/clock.ts';
-import { sizeText } from '../kit/size.ts';
+import { sizeText } from '../../runtime/size-text.ts';
 import { type CountOf, keysText } from './folder-counts.ts';
 import { Time } from './history-times.tsx';
 import { linkToKey, linkToPrefix, shortName } from './key-links.tsx';

@@ -3,7 +3,7 @@ import { type Signal, useSignal } from '@preact/signals';
 import type { JSX, RefObject } from 'preact';
 import { useRef } from 'preact/hooks';
 import { texts } from '../app/language.ts';
-import { sizeText } from '../kit/size.ts';
+import { sizeText } from '../../runtime/size-text.ts';
 import { Editor, type EditorHandle } from '../editor/editor.tsx';
 import { formatJson, type JsonProblem } from './json-text.ts';
 import { type Draft, draftAs, wrongHexAt } from './value-text.ts';

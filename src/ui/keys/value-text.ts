@@ -1,5 +1,5 @@
 /** Converts values to and from editable text or hex. Unedited bytes round-trip unchanged. */
-import { bytesOf } from '../../client/bytes.ts';
+import { bytesOf, sourceOf } from '../../client/bytes.ts';
 import { plainTextOf } from '../kit/plain-text.ts';
 
 /** A key's value in the form in which it is being edited. */
@@ -42,16 +42,12 @@ export function draftAs(type: Draft['type'], bytes: Uint8Array): Draft | undefin
   if (type === 'hex') return bytes.length > HEX_BYTES ? undefined : { type, text: hexOf(bytes) };
   const whole = bytes.length > TEXT_BYTES ? undefined : plainTextOf(bytes);
   if (whole === undefined) return undefined;
-  const [text, hasBom] = [withoutBom(whole), whole.startsWith(BOM)];
+  const [text, hasBom] = [sourceOf(bytes), whole.startsWith(BOM)];
   if (!text.includes('\r')) return { type, text, lineEnd: '\n', hasBom };
   const isMixed = /\r(?!\n)|(?<!\r)\n/.test(text);
   return isMixed
     ? undefined
     : { type, text: text.replaceAll('\r\n', '\n'), lineEnd: '\r\n', hasBom };
-}
-
-export function withoutBom(text: string): string {
-  return text.startsWith(BOM) ? text.slice(1) : text;
 }
 
 /** Converts a draft to bytes. Returns `undefined` for invalid or incomplete hex. */

@@ -3,16 +3,17 @@ import type { Extension } from '@codemirror/state';
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
+import { sourceOf } from '../../client/bytes.ts';
 import type { Item } from '../../client/item.ts';
 import type { Key } from '../../client/names.ts';
 import { download } from '../app/download.ts';
 import { texts } from '../app/language.ts';
 import { plainTextOf } from '../kit/plain-text.ts';
-import { sizeText } from '../kit/size.ts';
+import { sizeText } from '../../runtime/size-text.ts';
 import { Editor } from '../editor/editor.tsx';
 import { formatJson, isMeantAsJson } from './json-text.ts';
 import { keyText } from './key-name.ts';
-import { hexLines, withoutBom } from './value-text.ts';
+import { hexLines } from './value-text.ts';
 
 const TEXT = texts(
   {
@@ -108,7 +109,7 @@ function formsOf({ bytes, contentType }: Item): {
 } {
   const text = plainTextOf(bytes);
   const isJson = text !== undefined && isMeantAsJson(text, contentType);
-  return { json: isJson ? formatJson(withoutBom(text)) : undefined, text, hex: bytes };
+  return { json: isJson ? formatJson(sourceOf(bytes)) : undefined, text, hex: bytes };
 }
 
 /** A hex dump of a value's start, at both 16 and 8 bytes a line. CSS shows the one that fits. */

@@ -3,8 +3,8 @@
  * while access control is off. `token-dialog.tsx` prompts for it when the replica requires one.
  */
 import { signal } from '@preact/signals';
+import { durationMs } from '../../client/duration.ts';
 import { connect, SynodError } from '../../client/client.ts';
-import { durationMs } from '../../client/item.ts';
 import { isObject } from '../../client/json.ts';
 import { hasCode, isNotice } from '../../notices/notice.ts';
 import { recall, remember } from '../app/memory.ts';

@@ -10,7 +10,7 @@ import { countText } from '../kit/figures.tsx';
 import { useReading } from '../kit/reading.ts';
 import { ReadingState } from '../kit/reading-state.tsx';
 import { READ_ACCESS, Screen } from '../kit/screen.tsx';
-import { sizeText } from '../kit/size.ts';
+import { sizeText } from '../../runtime/size-text.ts';
 
 const TEXT = texts(
   {

@@ -1,5 +1,5 @@
 /** Lease and lock operations: the request and the user-facing description of each. */
-import { durationMs } from '../../client/item.ts';
+import { durationMs } from '../../client/duration.ts';
 import type { Call } from '../../client/routes/call.ts';
 import { type LeaseJson, LEASES, type LockJson, LOCKS } from '../../client/routes/leases.ts';
 import { unreachable } from '../../runtime/assert.ts';

@@ -1,7 +1,7 @@
 /** Shows a paginated list of leases with their locks and keys, or one lease with all its keys. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { durationMs } from '../../client/item.ts';
+import { durationMs } from '../../client/duration.ts';
 import type { LeaseJson } from '../../client/routes/leases.ts';
 import { texts } from '../app/language.ts';
 import { linkTo } from '../app/route.ts';

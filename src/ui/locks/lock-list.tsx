@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { durationMs } from '../../client/item.ts';
+import { durationMs } from '../../client/duration.ts';
 import type { ListedLock } from '../../client/routes/leases.ts';
 import { texts } from '../app/language.ts';
 import { linkTo } from '../app/route.ts';

@@ -2,7 +2,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import { durationMs } from '../../client/item.ts';
+import { durationMs } from '../../client/duration.ts';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
 import { linkTo } from '../app/route.ts';

@@ -10,7 +10,7 @@ import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { refresh } from '../kit/live.ts';
 import { PriorityBadge, ReadLeaseBadge, RoleBadge } from '../kit/member-badges.tsx';
 import { READ_CLUSTER, Screen, WRITE_CLUSTER } from '../kit/screen.tsx';
-import { sizeText } from '../kit/size.ts';
+import { sizeText } from '../../runtime/size-text.ts';
 import { WithStatus } from '../kit/with-status.tsx';
 import { lostAtMs } from '../kit/connection.ts';
 import { ChangeDialog } from './change-dialog.tsx';

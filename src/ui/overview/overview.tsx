@@ -17,7 +17,7 @@ import { refreshReports, type Reports, reports as polled } from '../kit/reports.
 import { ReadingState } from '../kit/reading-state.tsx';
 import { ReplicaCard } from './replica-card.tsx';
 import { READ_CLUSTER, Screen } from '../kit/screen.tsx';
-import { sizeText } from '../kit/size.ts';
+import { sizeText } from '../../runtime/size-text.ts';
 import { valueText } from './time-chart.tsx';
 import { WithStatus } from '../kit/with-status.tsx';
 

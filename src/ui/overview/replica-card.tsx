@@ -6,7 +6,7 @@ import type { CatchUp } from '../../client/catch-up.ts';
 import type { Member, MemberReport, ReplicaReport } from '../../client/routes/cluster.ts';
 import { countText, type Figure, Figures, known } from '../kit/figures.tsx';
 import { webUiAt } from '../kit/replica-url.ts';
-import { sizeText } from '../kit/size.ts';
+import { sizeText } from '../../runtime/size-text.ts';
 import { valueText } from './time-chart.tsx';
 import { PriorityBadge, ReadLeaseBadge, RoleBadge, type RoleProps } from '../kit/member-badges.tsx';
 

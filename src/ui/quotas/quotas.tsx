@@ -13,7 +13,7 @@ import { countText } from '../kit/figures.tsx';
 import { useReading } from '../kit/reading.ts';
 import { ReadingState } from '../kit/reading-state.tsx';
 import { READ_ACCESS, READ_CLUSTER, Screen, WRITE_ACCESS } from '../kit/screen.tsx';
-import { sizeText } from '../kit/size.ts';
+import { sizeText } from '../../runtime/size-text.ts';
 import { linkToPrefix } from '../keys/key-links.tsx';
 import { byteString, keyText } from '../keys/key-name.ts';
 import { type QuotaChange, QuotaDialog } from './quota-dialog.tsx';

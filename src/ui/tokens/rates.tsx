@@ -6,7 +6,7 @@ import { parseCount, parseLimit, parseSize } from '../app/amounts.ts';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
 import { countText } from '../kit/figures.tsx';
-import { sizeText } from '../kit/size.ts';
+import { sizeText } from '../../runtime/size-text.ts';
 
 const TEXT = texts(
   {

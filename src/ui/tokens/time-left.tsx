@@ -1,6 +1,6 @@
 /** When a token expires, and how long its old secret is still valid. */
 import type { JSX } from 'preact';
-import { durationMs } from '../../client/item.ts';
+import { durationMs } from '../../client/duration.ts';
 import type { ListedToken } from '../../client/routes/auth.ts';
 import { texts } from '../app/language.ts';
 import { durationText } from '../kit/clock.ts';

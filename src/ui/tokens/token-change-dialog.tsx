@@ -2,7 +2,7 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { durationMs } from '../../client/item.ts';
+import { durationMs } from '../../client/duration.ts';
 import { AUTH, type ListedToken, type Permissions } from '../../client/routes/auth.ts';
 import type { Call } from '../../client/routes/call.ts';
 import { unreachable } from '../../runtime/assert.ts';

@@ -62,7 +62,7 @@ export function headerCases(): readonly BadInputCase[] {
       bytes: put('/v1/kv/bad', 'Max-Staleness: 1s\r\n'),
       ...NOT_SUPPORTED,
     },
-    ...['', '1', '-1s', '1.5s', 's', '1 s', '1d'].map((age) => ({
+    ...['', '1', '-1s', '1.5s', 's', '1 s', '1w', '999999999999d'].map((age) => ({
       name: `Max-Staleness: ${age}`,
       bytes: get('/v1/kv/a', `Max-Staleness: ${age}\r\n`),
       ...BAD_HEADER,

@@ -56,7 +56,7 @@ function ofLeases(): readonly BadInputCase[] {
     lease('of 0', '{"ttl":"0s"}'),
     lease('below 0', '{"ttl":"-1s"}'),
     lease('of half a second', '{"ttl":"0.5s"}'),
-    lease('in days', '{"ttl":"1d"}'),
+    lease('in weeks', '{"ttl":"1w"}'),
     lease('longer than ten years', '{"ttl":"99999h"}'),
     lease('an id that is a number', '{"ttl":"1s","id":7}'),
     lease('the id 0', '{"ttl":"1s","id":"0"}'),

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { apiDuration, parseCount, parseSize } from '../../../src/ui/app/amounts.ts';
-import { sizeText } from '../../../src/ui/kit/size.ts';
+import { sizeText } from '../../../src/runtime/size-text.ts';
 
 const REFUSED = [
   '',
@@ -51,8 +51,8 @@ test.each([
   ['0.5 s', '500ms'],
   ['4 min 30 s', '270s'],
   ['2 小时 5 分钟', '125m'],
-  ['12 days', '288h'],
-  ['12天', '288h'],
+  ['12 days', '12d'],
+  ['12天', '12d'],
 ])('“%s” is sent as %s', (text, sent) => {
   expect(apiDuration(text)).toBe(sent);
 });

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
-import { durationMs } from '../../../client/item.ts';
+import { durationMs } from '../../../client/duration.ts';
 import { MAX_TTL_MS } from '../../../kv/lifetime.ts';
 import { CommandError, EXIT } from '../../../process/exit-status.ts';
 import { codeOf, type Session } from '../../session.ts';

@@ -1,6 +1,7 @@
 /** `synod rollback`: reverts the keys under a prefix, by comparing them with an earlier state. */
+import { durationMs } from '../../../client/duration.ts';
 import { pagesOf, SynodError } from '../../../client/client.ts';
-import { apiDuration, durationMs } from '../../../client/item.ts';
+import { apiDuration } from '../../../client/item.ts';
 import type { Key } from '../../../client/names.ts';
 import type { Step } from '../../../client/undo.ts';
 import { type ItemJson, KV, type Moment } from '../../../client/routes/kv.ts';
