@@ -5,7 +5,8 @@
  * 1. Every replica without a genesis record introduces itself to all initial members.
  * 2. The founder, which is the member with the lowest id, waits until it knows the incarnations of
  *    all members. It asks each one for its version, so that the cluster starts at the highest level
- *    that all of them support.
+ *    that all of them support. It waits while one is too old to serve, and the others do not let a
+ *    founder count them that is too old itself.
  * 3. The founder generates the cluster id, makes the genesis record durable, and sends it to the
  *    members.
  * 4. A member stores the first genesis that lists its current incarnation, and refuses any other.
@@ -21,10 +22,10 @@
  * A replica that an operator adds later introduces itself in the same way. The answer is the
  * membership that names it, which becomes its genesis. Its epoch is later than the first.
  */
-import { hasCode, type Notice, notice } from '../notices/notice.ts';
-import { noticeOfText } from '../notices/older-replicas.ts';
+import { REFUSAL_CODES } from '../levels/gates.ts';
+import { because, hasCode, type Notice, notice } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
-import { type Level, levelPart } from '../paxos/cluster-level.ts';
+import { type Level, levelOf, levelPart, OLDEST_SERVED_LEVEL } from '../paxos/cluster-level.ts';
 import {
   type Incarnation,
   majorities,
@@ -33,9 +34,13 @@ import {
   memberOf,
   type QuorumSizes,
 } from '../paxos/membership.ts';
-import type { BootstrapMessage, Introduce } from '../transport/messages/messages.ts';
+import type {
+  BootstrapMessage,
+  GenesisRefused,
+  Introduce,
+} from '../transport/messages/messages.ts';
 import type { Network } from '../transport/network.ts';
-import { newestLevelOf } from '../levels/level-versions.ts';
+import { firstVersionOf, newestLevelOf } from '../levels/level-versions.ts';
 
 export interface InitialMember {
   readonly id: ReplicaId;
@@ -109,6 +114,14 @@ export class Bootstrap {
     if (directory.genesis !== undefined) return undefined;
     if (this.#refusal !== undefined) return this.#refusal;
     if (this.#options.mayFound === false) return notice('awaiting_admission');
+    const tooOld = [...this.#heard].filter(([, incarnation]) => this.#isTooOld(incarnation));
+    if (tooOld.length > 0) {
+      return notice('versions_too_old', {
+        replicas: tooOld.map(([id]) => id),
+        versions: tooOld.map(([, incarnation]) => this.#versions.get(incarnation) ?? ''),
+        neededVersion: firstVersionOf(OLDEST_SERVED_LEVEL),
+      });
+    }
     const missing = members.map(({ id }) => id).filter((id) => !this.#incarnations.has(id));
     if (missing.length === 0) return this.#waitsForFounder();
     return notice('awaiting_members', { replicas: missing });
@@ -152,8 +165,9 @@ export class Bootstrap {
     const { directory, network } = this.#options;
     const { incarnation } = directory;
     const to = this.#heard.get(id);
+    const isEchoed = to !== undefined && (id !== this.#founder || this.#isFit(to));
     const introduce: Introduce = { type: 'introduce', incarnation };
-    network.send(id, to === undefined ? introduce : { ...introduce, to });
+    network.send(id, isEchoed ? { ...introduce, to } : introduce);
   }
 
   receive(from: ReplicaId, message: BootstrapMessage): void {
@@ -168,7 +182,7 @@ export class Bootstrap {
         }
         return undefined;
       case 'genesisRefused':
-        return this.#receiveRefused(from, message.clusterId, message.reason);
+        return this.#receiveRefused(from, message);
     }
   }
 
@@ -180,6 +194,8 @@ export class Bootstrap {
       // Without an echo of its incarnation, the founder does not count this replica.
       if (this.#options.mayFound === false) return;
       this.#heard.set(from, incarnation);
+      if (from === this.#founder && !this.#isFit(incarnation))
+        this.#askVersion(from, () => this.#introduce(from));
       if (to !== directory.incarnation) {
         this.#introduce(from);
         return;
@@ -193,9 +209,10 @@ export class Bootstrap {
     } else {
       const { clusterId } = genesis;
       const isMember = memberOf(current ?? genesis, from) !== undefined;
-      // A stranger may run any version, so it gets no code at any level.
-      const reason = notice(isMember ? 'directory_lost' : 'stranger', { replica: from }).text;
-      network.send(from, { type: 'genesisRefused', clusterId, reason });
+      const cause = notice(isMember ? 'directory_lost' : 'stranger', { replica: from });
+      const hasCodes = levelOf(current ?? genesis) >= REFUSAL_CODES;
+      const why = hasCodes ? because(cause) : { reason: cause.text };
+      network.send(from, { type: 'genesisRefused', clusterId, ...why });
     }
   }
 
@@ -222,25 +239,35 @@ export class Bootstrap {
     });
   }
 
-  /** The highest cluster level that all members support; `undefined` if a version is unknown. */
+  /** The highest cluster level that all members support; `undefined` until all are fit. */
   #commonLevel(members: readonly Member[]): Level | undefined {
-    const unknown = members.filter(({ incarnation }) => !this.#versions.has(incarnation));
-    for (const member of unknown) this.#askVersion(member);
-    if (unknown.length > 0) return undefined;
+    const unfit = members.filter(({ incarnation }) => !this.#isFit(incarnation));
+    for (const { id } of unfit) this.#askVersion(id, () => this.#found());
+    if (unfit.length > 0) return undefined;
     const versions = members.map(({ incarnation }) => this.#versions.get(incarnation) ?? '');
     return Math.min(...versions.map(newestLevelOf));
   }
 
-  #askVersion({ id, peerUrl }: Member): void {
-    const { directory, network, runStep } = this.#options;
+  /** Whether a replica is known to run a version with which this one can serve. */
+  #isFit(incarnation: Incarnation): boolean {
+    return newestLevelOf(this.#versions.get(incarnation) ?? '') >= OLDEST_SERVED_LEVEL;
+  }
+
+  #isTooOld(incarnation: Incarnation): boolean {
+    return this.#versions.has(incarnation) && !this.#isFit(incarnation);
+  }
+
+  #askVersion(id: ReplicaId, onFit: () => void): void {
+    const { directory, members, network, runStep } = this.#options;
+    const member = members.find((one) => one.id === id);
     const askedAt = this.#asked.get(id) ?? Number.NEGATIVE_INFINITY;
-    if (this.#ticks - askedAt < ASK_AGAIN_TICKS) return;
+    if (member === undefined || this.#ticks - askedAt < ASK_AGAIN_TICKS) return;
     this.#asked.set(id, this.#ticks);
-    network.probe({ id, peerUrl }, (probed) => {
+    network.probe(member, (probed) => {
       this.#asked.delete(id);
       if (probed === undefined) return;
       this.#versions.set(probed.incarnation, probed.version);
-      if (directory.genesis === undefined) runStep(() => this.#found());
+      if (this.#isFit(probed.incarnation) && directory.genesis === undefined) runStep(onFit);
     });
   }
 
@@ -278,13 +305,19 @@ export class Bootstrap {
   }
 
   /** Reports that the cluster refused to admit this replica, unless it has already joined. */
-  #receiveRefused(from: ReplicaId, clusterId: string, reason: string): void {
+  #receiveRefused(from: ReplicaId, { clusterId, reason, reasonCode }: GenesisRefused): void {
     if (this.#options.directory.genesis !== undefined || this.#refusal !== undefined) return;
-    this.#refusal = this.#refusalBy(from, clusterId, noticeOfText(reason));
+    this.#refusal = this.#refusalBy(from, clusterId, reasonCode ?? this.#causeOf(reason));
     this.#options.onRefused(this.#refusal);
   }
 
-  /** A 0.1.0 peer gives the same cause for removal and disk loss. */
+  /** Below `REFUSAL_CODES`, a refusal is known by its text, so these two texts must not change. */
+  #causeOf(reason: string): Notice {
+    const values = { replica: this.#options.self };
+    const causes = [notice('stranger', values), notice('directory_lost', values)];
+    return causes.find(({ text }) => text === reason) ?? notice('other', { detail: reason });
+  }
+
   #refusalBy(replica: ReplicaId, clusterId: string, cause: Notice): Notice {
     if (this.#options.autoRejoin === true && hasCode(cause, 'directory_lost'))
       return notice('awaiting_rejoin');

@@ -1,7 +1,7 @@
 /** Tries a release's Secrets on a running replica, as a pod that restarts with them would. */
 import { fetchWith } from '../client/tls.ts';
 import { refusalIn } from '../transport/peer-warnings.ts';
-import { CHOSEN_PATH, STREAM_TYPE } from '../transport/routes.ts';
+import { PROBE_PATH, STREAM_TYPE } from '../transport/routes.ts';
 import { macKey, signFrame } from '../transport/signed-frame.ts';
 import type { PodMember } from './release.ts';
 import type { Credentials } from './secrets.ts';
@@ -35,7 +35,7 @@ export async function tryCredentials(
     await asAdmin.text();
     if (asAdmin.status === 401) return 'runs with another admin-token than the auth Secret has';
     if (!isSwitched) return undefined;
-    const asPeer = await send(peerUrl + CHOSEN_PATH, {
+    const asPeer = await send(peerUrl + PROBE_PATH, {
       method: 'POST',
       headers: { 'content-type': STREAM_TYPE },
       body: signFrame(macKey(credentials.secret), NOBODY, Buffer.from('{}')).toString(),

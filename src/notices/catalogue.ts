@@ -3,6 +3,7 @@
  * declares a value. Programs rely on the codes and on the names of their values, so these never
  * change. A new code also needs a Chinese text in the web UI, and an entry in docs/guide/codes.md.
  */
+import { ALARMS } from '../paxos/alarms.ts';
 import { ROLE_CAUSES } from '../paxos/leadership/role-causes.ts';
 
 export const SUSPECT_ADVICE =
@@ -287,11 +288,6 @@ export const CATALOGUE = {
   state_not_offered: 'peers cannot fetch its state either: {cause}',
   other: '{detail}',
 
-  // Alarms about a peer.
-  other_history: 'has another history at slot {slot}; was a disk reset to an old copy?',
-  foreign_ballot: 'used the ballot of another replica',
-  ballot_too_high: 'ballot round {round} is too far ahead',
-  invalid_accept: 'sent an invalid accept: {detail}',
-
+  ...ALARMS,
   ...ROLE_CAUSES,
 } as const;

@@ -3,6 +3,7 @@
  * out. The core has no clock, randomness, disk or network, so the server, the simulator and the
  * lessons all run this same code. Start with `example.ts`, which drives three cores by hand.
  */
+import { alarm } from './alarms.ts';
 import { receiveAccept, receivePrepare } from './acceptor.ts';
 import { unreachable } from '../runtime/assert.ts';
 import type { ReplicaId } from './ballot.ts';
@@ -157,7 +158,7 @@ function receive(context: StepContext, from: ReplicaId, message: Message): void 
   if (message.type === 'epochEnded') return receiveEpochEnded(context, from, message);
   if (memberOf(core.membership, from) === undefined) return;
   if (usesForeignBallot(core, from, message)) {
-    context.effects.push({ type: 'alarm', from, reason: 'used the ballot of another replica' });
+    context.effects.push(alarm(from, 'foreign_ballot'));
     return;
   }
   receiveInEpoch(context, from, message);

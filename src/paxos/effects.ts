@@ -6,6 +6,7 @@
  * durable in that order, often several at a time. A message with `after: w` must not leave before
  * write `w` and all earlier ones are durable. `after: 0` means that it may leave at once.
  */
+import type { Alarm } from './alarms.ts';
 import type { Ballot, ReplicaId } from './ballot.ts';
 import type { Command, EpochProposal, Slot } from './command.ts';
 import type { Epoch, Membership } from './membership.ts';
@@ -136,4 +137,4 @@ export type Effect =
    */
   | { readonly type: 'epochEnded'; readonly slot: Slot; readonly membership: Membership }
   /** Reports a protocol violation by a peer. */
-  | { readonly type: 'alarm'; readonly from: ReplicaId; readonly reason: string };
+  | Alarm;

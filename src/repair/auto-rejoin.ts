@@ -3,7 +3,6 @@
  * empty replica answers there, it readmits the member under that replica's incarnation.
  */
 import { type Notice, notice, refusal } from '../notices/notice.ts';
-import { reasonIn } from '../notices/older-replicas.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { Member } from '../paxos/membership.ts';
@@ -104,7 +103,7 @@ export class AutoRejoin {
     const order = { type: 'readmit', id, from: incarnation, to: probed.incarnation } as const;
     const request = { order, dryRun: false, remainingMs: UNATTENDED_MS };
     membershipRequests.executeProbed(request, probed, (outcome) => {
-      if (outcome.type === 'refused') report(reasonIn(outcome));
+      if (outcome.type === 'refused') report(outcome.reasonCode);
     });
   }
 }

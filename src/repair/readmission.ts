@@ -5,7 +5,6 @@
  * leader's probe (auto-rejoin.ts), and its old data stays until an operator deletes it.
  */
 import { because, type Notice, notice, refusal } from '../notices/notice.ts';
-import { reasonIn } from '../notices/older-replicas.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Epoch, Membership } from '../paxos/membership.ts';
 import type { Network } from '../transport/network.ts';
@@ -135,7 +134,7 @@ export class Readmission {
       { order, dryRun: false, remainingMs: UNATTENDED_MS },
       (outcome) => {
         this.#isAsking = false;
-        if (outcome?.type === 'refused') this.#report(reasonIn(outcome));
+        if (outcome?.type === 'refused') this.#report(outcome.reasonCode);
       },
     );
   }

@@ -9,6 +9,7 @@
  */
 import type { RoleCause } from '../paxos/leadership/role-causes.ts';
 import { toError } from '../runtime/errors.ts';
+import type { Alarm } from '../paxos/alarms.ts';
 import type { Ballot, ReplicaId } from '../paxos/ballot.ts';
 import type { Command, Slot } from '../paxos/command.ts';
 import { step } from '../paxos/core.ts';
@@ -43,7 +44,7 @@ export interface LoopHandlers {
   readonly onEpochEnded: (slot: Slot, membership: Membership) => void;
   /** Called with the new membership before a stop (reconfiguration) command is logged. */
   readonly onStop: (membership: Membership) => void;
-  readonly onAlarm: (from: ReplicaId, reason: string) => void;
+  readonly onAlarm: (alarm: Alarm) => void;
   /** Called once the loop has handled its queued events, to apply chosen slots. */
   readonly onEventsEnd: () => void;
   /** Called after `onEventsEnd`, to propose and forward writes and to start reads. */
@@ -267,7 +268,7 @@ export class Loop {
       case 'epochEnded':
         return this.#startNextEpoch(effect.slot, effect.membership);
       case 'alarm':
-        return handlers.onAlarm(effect.from, effect.reason);
+        return handlers.onAlarm(effect);
       default:
         return unreachable(effect);
     }

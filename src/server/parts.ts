@@ -15,7 +15,6 @@ import { memoryLimitOf } from '../config/memory-limit.ts';
 import type { EtcdPort } from '../etcd/port.ts';
 import { assert } from '../runtime/assert.ts';
 import { levelOf } from '../paxos/cluster-level.ts';
-import { SHARED_ETCD_URLS } from '../levels/gates.ts';
 import { memberOf, type Membership } from '../paxos/membership.ts';
 import { Host } from '../host/host.ts';
 import type { StorageOpened } from '../host/host-options.ts';
@@ -220,7 +219,7 @@ function buildNetwork(parts: Parts): HttpNetwork {
     },
     etcdUrl: config.listen.etcd.port === undefined ? undefined : () => etcdUrlsForPeer(parts),
     migrationCapacity: () => migrationCapacityOf(parts),
-    report: () => parts.api.reports.forPeer(),
+    report: () => parts.api.reports.own(),
     onLinkChange: (change) => {
       const { fields, text } = linkLine(change);
       logger.debug(fields, text);
@@ -334,8 +333,7 @@ export function ownEtcdUrl({ host, options: { config } }: Parts): string {
 }
 
 function etcdUrlsForPeer(parts: Parts): EtcdUrl {
-  const isUnderstood = (parts.host.briefStatus()?.level ?? 0) >= SHARED_ETCD_URLS;
-  return { url: ownEtcdUrl(parts), others: isUnderstood ? parts.etcd?.peerUrls : undefined };
+  return { url: ownEtcdUrl(parts), others: parts.etcd?.peerUrls };
 }
 
 function figuresOf({ diskSpace, events, host, monitor }: Parts): Figures {

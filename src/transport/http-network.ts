@@ -140,7 +140,7 @@ export class HttpNetwork implements Network {
     const options = this.#options;
     return new PeerServer({
       ...shared,
-      replays: new ReplayGuard(this.#directory),
+      replays: new ReplayGuard(),
       onRefused: (reason, from) => this.#incoming.onRefused(reason, from),
       onTlsRefused: (why, address) => {
         if (!this.#isClosed) this.#warnings.say(`a peer at ${address}`, why);

@@ -71,8 +71,7 @@ export interface ChangeReport {
   readonly before: QuorumReport;
   readonly after: QuorumReport;
   readonly warnings: readonly string[];
-  /** Absent in a response from a peer below cluster level 7, as is `reasonCode` of a refusal. */
-  readonly warningCodes?: readonly Notice[];
+  readonly warningCodes: readonly Notice[];
 }
 
 /** Reasons why a request was not executed. It may be retried. */
@@ -100,7 +99,7 @@ export type MembershipOutcome =
   | { readonly type: 'planned'; readonly report: ChangeReport }
   | { readonly type: 'changed'; readonly report: ChangeReport }
   /** `reason` is a message for the operator. */
-  | { readonly type: 'refused'; readonly reason: string; readonly reasonCode?: Notice }
+  | { readonly type: 'refused'; readonly reason: string; readonly reasonCode: Notice }
   | { readonly type: 'notApplied'; readonly reason: MembershipNotDone }
   /** The change may have happened, or may still happen. */
   | { readonly type: 'unknown'; readonly reason: 'deadline' | 'steppedDown' | 'leaderLost' };

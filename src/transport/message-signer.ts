@@ -4,6 +4,8 @@ import type { KeyObject } from 'node:crypto';
 import { type Allocate, allocateNew } from '../runtime/scratch.ts';
 import { assert } from '../runtime/assert.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
+import { OLDEST_SERVED_LEVEL } from '../paxos/cluster-level.ts';
+import { newestLevelOf } from '../levels/level-versions.ts';
 import { BodyMacs } from './body-macs.ts';
 import type { PeerDirectory } from './peer-directory.ts';
 import { PeerKeys } from './peer-keys.ts';
@@ -16,7 +18,7 @@ import {
 } from './signed-frame.ts';
 import { parseMessage } from './messages/message-decoder.ts';
 import { encodeBody } from './messages/message-encoder.ts';
-import type { StreamMessage } from './messages/messages.ts';
+import { PROBE_TYPE, type StreamMessage } from './messages/messages.ts';
 import type { RefusalReason } from './refusal.ts';
 import { Challenges } from './replay-guard.ts';
 import { Malformed, typeOf } from './messages/json-checks.ts';
@@ -39,6 +41,8 @@ export class MessageSigner {
   readonly #maxLineBytes: number;
   readonly #allocate: Allocate;
   readonly #bodyMacs = new BodyMacs();
+  /** Peers whose status has shown too old a version. Until their next `hello`, only probes pass. */
+  readonly #tooOld = new Set<ReplicaId>();
   #lastSigned:
     | { readonly body: Buffer; readonly key: KeyObject; readonly bodyMac: string }
     | undefined;
@@ -67,7 +71,7 @@ export class MessageSigner {
   }
 
   signBody(to: ReplicaId, type: string, body: Buffer): Buffer {
-    const pieces = this.#signInPieces(this.#headerTo(to, type), type, body);
+    const pieces = this.#signInPieces(this.#headerTo(to, type), body);
     const [first] = pieces;
     return pieces.length === 1 && first !== undefined ? first : Buffer.concat(pieces);
   }
@@ -78,12 +82,10 @@ export class MessageSigner {
     return once === undefined ? header : { once, ...header };
   }
 
-  #signInPieces(header: FrameHeader, type: string, body: Buffer): readonly Buffer[] {
+  #signInPieces(header: FrameHeader, body: Buffer): readonly Buffer[] {
     assert(this.#fits(body), 'a message must not exceed the line limit');
-    const { to } = header;
-    const key = this.#keys.for(to);
-    const isLong = body.length >= LONG_BODY_BYTES && this.#directory.knowsBodyMacs(to, type);
-    if (!isLong) return [signFrame(key, header, body)];
+    const key = this.#keys.for(header.to);
+    if (body.length < LONG_BODY_BYTES) return [signFrame(key, header, body)];
     // Reuse the body MAC across peers, unless they use different secrets.
     if (this.#lastSigned?.body !== body || this.#lastSigned.key !== key) {
       this.#lastSigned = { body, key, bodyMac: this.#bodyMacs.sign(key, body) };
@@ -101,13 +103,13 @@ export class MessageSigner {
   signIfFits(to: ReplicaId, message: StreamMessage): readonly Buffer[] | undefined {
     const body = this.#bodyOf(message);
     if (!this.#fits(body)) return undefined;
-    return this.#signInPieces(this.#headerTo(to, message.type), message.type, body);
+    return this.#signInPieces(this.#headerTo(to, message.type), body);
   }
 
   /** Signs a response. It needs no `once`, because it repeats the nonce of its request. */
   signBodyIfFits(to: ReplicaId, type: string, body: Buffer): readonly Buffer[] | undefined {
     if (!this.#fits(body)) return undefined;
-    return this.#signInPieces(this.#directory.headerTo(to, type), type, body);
+    return this.#signInPieces(this.#directory.headerTo(to, type), body);
   }
 
   #bodyOf(message: StreamMessage): Buffer {
@@ -124,7 +126,11 @@ export class MessageSigner {
 
   /** Verifies and parses one line received on a peer's stream. */
   verify(line: Buffer, checkReplay?: ReplayCheck): VerifiedMessage<StreamMessage> | RefusalReason {
-    return this.verifyAs(line, parseMessage, checkReplay);
+    const verified = this.verifyAs(line, parseMessage, checkReplay);
+    if (typeof verified === 'string' || verified.body.type !== 'status') return verified;
+    if (newestLevelOf(verified.body.version) >= OLDEST_SERVED_LEVEL) return verified;
+    this.#tooOld.add(verified.frame.from);
+    return 'badVersion';
   }
 
   /**
@@ -146,7 +152,10 @@ export class MessageSigner {
       const replay = checkReplay?.(frame, type);
       if (replay === undefined) this.#keys.noteUse(frame.from, key, type === 'hello');
       const refusal = this.#directory.judge(frame, type) ?? replay;
-      return refusal ?? { frame, body: parse(frame.body) };
+      if (refusal !== undefined) return refusal;
+      if (type === 'hello') this.#tooOld.delete(frame.from);
+      if (this.#tooOld.has(frame.from) && type !== PROBE_TYPE) return 'badVersion';
+      return { frame, body: parse(frame.body) };
     } catch (error) {
       if (error instanceof Malformed) return 'badMessage';
       throw error;

@@ -26,7 +26,7 @@ export type ChosenResponse =
       readonly type: 'chosenSlots';
       readonly chosenUpTo: Slot;
       readonly proposals: readonly EpochProposal[];
-      /** The timeline that these slots belong to. Sent from cluster level 6 on. */
+      /** The timeline that these slots belong to. Absent until a slot has been hashed. */
       readonly lineage?: Lineage;
     }
   /** The log is trimmed up to `floor`, so slot `from` is no longer there. */
@@ -55,11 +55,11 @@ export interface SnapshotPart {
   readonly slot: Slot;
   readonly index: number;
   readonly records: Uint8Array;
-  /** SHA-256 over the previous chunk's digest and this chunk's records. 64 hexadecimal digits. */
+  /** Covers the previous chunk's digest and this chunk's records. In hexadecimal. */
   readonly digest: string;
   /** Totals of the whole snapshot. Only in the last chunk. */
   readonly totals: { readonly records: number; readonly bytes: number } | undefined;
-  /** An estimate of `totals.bytes`, for showing the progress. Sent from cluster level 5 on. */
+  /** An estimate of `totals.bytes`, for showing the progress. Absent while the sender counts. */
   readonly expectedBytes?: number;
 }
 
@@ -79,7 +79,7 @@ export interface KnownWrites {
   readonly sequence: number;
   /** The highest durable write count that the sender has seen for the receiver's log, or 0. */
   readonly witnessed: number;
-  /** Sent between members from cluster level 6 on. */
+  /** Absent while the sender has no lineage. */
   readonly history?: TimelineReport | undefined;
 }
 

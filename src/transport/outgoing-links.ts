@@ -2,8 +2,6 @@
 import { Scratch } from '../runtime/scratch.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Accepted } from '../paxos/messages.ts';
-import { HEARTBEAT_LANES } from '../levels/gates.ts';
-import { levelOf } from '../paxos/cluster-level.ts';
 import type { AddressBook } from './address-book.ts';
 import { HeartbeatLane } from './heartbeat-lane.ts';
 import type { PeerDirectory, Peer } from './peer-directory.ts';
@@ -58,8 +56,7 @@ export class OutgoingLinks {
       this.#options.counters.count('lineTooLong');
       return false;
     }
-    const hasLanes = levelOf(this.#options.directory.membership ?? {}) >= HEARTBEAT_LANES;
-    const isCopied = hasLanes && this.#lanes.get(to)?.accompany(message, line) === true;
+    const isCopied = this.#lanes.get(to)?.accompany(message, line) === true;
     return link.send(line) || isCopied;
   }
 
@@ -112,7 +109,7 @@ export class OutgoingLinks {
   }
 
   #openLink({ id, peerUrl }: Peer): PeerLink {
-    const { directory, limits, lookup, random, signer, timers, tls } = this.#options;
+    const { limits, lookup, random, signer, timers, tls } = this.#options;
     const who = `replica ${id} at ${peerUrl}`;
     let showsNewest = false;
     return new PeerLink({
@@ -132,8 +129,6 @@ export class OutgoingLinks {
       },
       onTrouble: (what) => this.#options.warnings.say(who, what),
       onChange: (linked, why) => {
-        // Until the level requires challenges, the peer may come back with an older version.
-        if (!linked && !directory.needsChallenges) signer.challenges.forget(id);
         if (linked && this.#options.keys.isChanging) this.showNewestSecret(id);
         this.#options.onChange(id, linked, why);
       },

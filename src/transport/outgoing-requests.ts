@@ -83,9 +83,7 @@ export class OutgoingRequests {
   ): void {
     const peer = this.#directory.peers.get(to);
     if (peer === undefined || this.#isClosed) queueMicrotask(() => done(undefined));
-    else if (this.#directory.knowsFetchStreams(to))
-      client.fetchStreamed(peer, request, done, onProgress);
-    else client.fetch(peer, request, done, onProgress);
+    else client.fetchStreamed(peer, request, done, onProgress);
   }
 
   probe(to: Addressed, done: (response: Probed | undefined) => void): void {
@@ -99,8 +97,7 @@ export class OutgoingRequests {
     done: (outcome: MembershipOutcome | undefined) => void,
   ): void {
     const peer = this.#directory.peers.get(to);
-    const lacksChallenge = this.#directory.needsChallenges && !this.#challenges.has(to);
-    if (peer === undefined || lacksChallenge || this.#isClosed) {
+    if (peer === undefined || !this.#challenges.has(to) || this.#isClosed) {
       return queueMicrotask(() => done({ type: 'notApplied', reason: 'noLeader' }));
     }
     return this.#membershipClient.fetch(peer, request, done);

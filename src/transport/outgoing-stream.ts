@@ -71,8 +71,9 @@ export class OutgoingStream {
         this.#awaitResponse();
       },
       onStatus: (status, headers) => {
-        options.onChallenge?.(headers[CHALLENGE_HEADER]);
-        this.#onStatus(status);
+        const challenge = headers[CHALLENGE_HEADER];
+        options.onChallenge?.(challenge);
+        this.#onStatus(status, challenge !== undefined);
       },
       onData: (piece) => this.#onData(piece),
       onEnd: (error) => (error === undefined ? this.#onResponseEnd() : this.#onError(error)),
@@ -128,8 +129,12 @@ export class OutgoingStream {
     if (!this.#socketFull) this.#flush();
   }
 
-  #onStatus(status: number): void {
+  #onStatus(status: number, hasChallenge: boolean): void {
     if (status !== 200) return void (this.#refusal = { status, problem: '' });
+    if (!hasChallenge) {
+      this.#options.onRefused('badVersion');
+      return this.#end('the peer is too old to give a challenge');
+    }
     this.#state = 'linked';
     this.#cancelTimer();
     this.#planPeriod();

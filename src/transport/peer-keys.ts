@@ -19,7 +19,7 @@ import type { KeyObject } from 'node:crypto';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Allocate } from '../runtime/scratch.ts';
 import type { BodyMacs } from './body-macs.ts';
-import { type Envelope, macKey, olderMacKeys, verifyFrame } from './signed-frame.ts';
+import { type Envelope, macKey, verifyFrame } from './signed-frame.ts';
 import type { RefusalReason } from './refusal.ts';
 
 export interface PeerSecrets {
@@ -36,8 +36,6 @@ export interface AcceptedKeys {
   readonly previous?: KeyObject | undefined;
   /** Keys for the secrets older than the previous one. */
   readonly beforeThat?: readonly KeyObject[];
-  /** Legacy MAC keys, derived from the cluster secrets as older versions of Synod derive them. */
-  readonly older?: readonly KeyObject[];
 }
 
 export function keysFor({ olderSecrets = [], previousSecret, secret }: PeerSecrets): AcceptedKeys {
@@ -45,7 +43,6 @@ export function keysFor({ olderSecrets = [], previousSecret, secret }: PeerSecre
     newest: macKey(secret),
     previous: previousSecret === undefined ? undefined : macKey(previousSecret),
     beforeThat: olderSecrets.map(macKey),
-    older: [secret, previousSecret, ...olderSecrets].flatMap(olderMacKeys),
   };
 }
 
@@ -65,12 +62,12 @@ export class PeerKeys {
     this.change(keys);
   }
 
-  change({ beforeThat = [], newest, older = [], previous }: AcceptedKeys): void {
+  change({ beforeThat = [], newest, previous }: AcceptedKeys): void {
     this.#newest = newest;
     this.#previous = previous;
     this.#answered.clear();
     this.#outdated = previous === undefined ? [] : [previous, ...beforeThat];
-    this.#accepted = [newest, ...this.#outdated, ...older];
+    this.#accepted = [newest, ...this.#outdated];
     for (const [peer, used] of this.#usedBy) {
       const same = this.#accepted.find((key) => key.equals(used));
       if (same === undefined) this.#usedBy.delete(peer);

@@ -50,7 +50,6 @@ import {
 import type { ReplayGuard } from './replay-guard.ts';
 import { RequestServer } from './request-server.ts';
 import {
-  CHOSEN_PATH,
   CHOSEN_STREAM_PATH,
   ETCD_URL_PATH,
   HEARTBEATS_PATH,
@@ -59,7 +58,6 @@ import {
   PROBE_PATH,
   PROBLEM_TYPE,
   REPORT_PATH,
-  SNAPSHOT_PATH,
   SNAPSHOT_STREAM_PATH,
   STREAM_PATH,
   STREAM_TYPE,
@@ -130,9 +128,7 @@ export class PeerServer {
       onCredit: options.keepSnapshot,
     });
     this.#requestServers = new Map<string | undefined, { readonly serve: Serve }>([
-      [CHOSEN_PATH, chosen],
       [CHOSEN_STREAM_PATH, chosen],
-      [SNAPSHOT_PATH, snapshot],
       [SNAPSHOT_STREAM_PATH, snapshot],
       [
         PROBE_PATH,
@@ -370,9 +366,7 @@ function portOf(address: AddressInfo | string | null): number {
 const PATHS: readonly (string | undefined)[] = [
   STREAM_PATH,
   HEARTBEATS_PATH,
-  CHOSEN_PATH,
   CHOSEN_STREAM_PATH,
-  SNAPSHOT_PATH,
   SNAPSHOT_STREAM_PATH,
   PROBE_PATH,
   MEMBERSHIP_PATH,

@@ -12,7 +12,6 @@
 import { randomBytes } from 'node:crypto';
 import type { ServerResponse } from 'node:http';
 import type { ReplicaId } from '../paxos/ballot.ts';
-import type { PeerDirectory } from './peer-directory.ts';
 import type { RefusalReason } from './refusal.ts';
 import { CHALLENGE_HEADER } from './routes.ts';
 import type { Envelope } from './signed-frame.ts';
@@ -26,14 +25,10 @@ export class Challenges {
   readonly #run = randomBytes(8).toString('hex');
   #serial = 0;
 
-  /** Takes the header of a response. Versions before 0.7.0 send none, and refuse `once`. */
+  /** Takes the header of a response. Without one, the peer may be too old to read `once`. */
   note(peer: ReplicaId, header: unknown): void {
     if (typeof header === 'string' && CHALLENGE.test(header)) this.#byPeer.set(peer, header);
-    else this.forget(peer);
-  }
-
-  forget(peer: ReplicaId): void {
-    this.#byPeer.delete(peer);
+    else this.#byPeer.delete(peer);
   }
 
   has(peer: ReplicaId): boolean {
@@ -57,12 +52,7 @@ interface Challenged {
 
 /** The receiver's side. Give it only frames with a valid MAC. */
 export class ReplayGuard {
-  readonly #directory: PeerDirectory;
   readonly #senders = new Map<ReplicaId, Challenged>();
-
-  constructor(directory: PeerDirectory) {
-    this.#directory = directory;
-  }
 
   /** Checks a request, or a frame of an open stream. Returns why it is refused, if it is. */
   admit(frame: Envelope, type: string): RefusalReason | undefined {
@@ -77,13 +67,8 @@ export class ReplayGuard {
   }
 
   #useUp(frame: Envelope): RefusalReason | undefined {
-    const { from, fromIncarnation, once } = frame;
-    if (once === undefined) {
-      const directory = this.#directory;
-      // A stranger may be of any version. It can only introduce itself and learn why it is refused.
-      const isNeeded = directory.needsChallenges && directory.isExpected(from, fromIncarnation);
-      return isNeeded ? 'wrongChallenge' : undefined;
-    }
+    const { once } = frame;
+    if (once === undefined) return 'wrongChallenge';
     const sender = this.#senderOf(frame);
     const name = once.slice(0, -SERIAL_DIGITS);
     const verdict = judgeRun(sender.challenge, sender.runs, name);

@@ -19,9 +19,6 @@ import type { RequestKind } from './messages/request-kind.ts';
 import type { RefusalCounters } from './refusal.ts';
 import { SilenceTimer, type Timers } from './timers.ts';
 
-/** A response larger than this is verified and parsed in separate turns of the event loop. */
-const LONG_RESPONSE_BYTES = 2 * 1024 * 1024;
-
 export interface RequestClientOptions extends ConnectOptions {
   readonly signer: MessageSigner;
   readonly counters: RefusalCounters;
@@ -51,49 +48,35 @@ export class RequestClient<Request, Response> {
   }
 
   /** Sends a request to a peer. Calls `done` asynchronously, unless `close` cancels the request. */
-  fetch(peer: Peer, wanted: Request, done: Fetched<Response>, onProgress?: OnProgress): void {
+  fetch(peer: Peer, wanted: Request, done: Fetched<Response>): void {
     const { limits, timers, lookup, tls } = this.#options;
-    const { path, stream } = this.#kind;
     if (this.#inProgress.size >= limits.fetches) return queueMicrotask(() => done(undefined));
     const nonce = randomBytes(16).toString('hex');
-    let cancelParse: (() => void) | undefined;
     const stop = () => {
       this.#inProgress.delete(stop);
       silence.cancel();
-      cancelParse?.();
       abort();
     };
-    const finish = (verified?: Verified) => {
+    const finish = (line?: Buffer) => {
       stop();
+      const verified = line && this.#verify(line, peer.id);
       done(verified && this.#parse(verified, nonce, wanted));
     };
-    const receive = (response: Buffer) => {
-      const line = lineOf(response);
-      const verified = line && this.#verify(line, peer.id);
-      if (response.length <= LONG_RESPONSE_BYTES) return finish(verified);
-      silence.cancel();
-      cancelParse = timers.after(0, () => finish(verified));
-    };
     const pieces: Buffer[] = [];
-    const abort = postToPeer(new URL(path, peer.peerUrl), {
+    const abort = postToPeer(new URL(this.#kind.path, peer.peerUrl), {
       lookup,
       tls,
       body: this.#sign(peer, nonce, wanted),
       maxResponseBytes: limits.lineBytes,
       onStatus: (status) => status === 200 || finish(),
-      onData: (piece) => {
-        pieces.push(piece);
-        // Only catch-up data resets the timeout. Other responses are short, and a client waits.
-        if (stream !== undefined) silence.restart();
-        if (lineOf(piece) === undefined && onProgress?.() === false) stop();
-      },
-      onEnd: (error) => (error === undefined ? receive(Buffer.concat(pieces)) : finish()),
+      onData: (piece) => void pieces.push(piece),
+      onEnd: (error) => finish(error === undefined ? lineOf(Buffer.concat(pieces)) : undefined),
     });
     const silence = new SilenceTimer(timers, limits.fetchMs, () => finish());
     this.#inProgress.add(stop);
   }
 
-  /** Like `fetch`, but reads ahead. The peer must support fetch streams. */
+  /** Like `fetch`, for a kind whose responses are streamed. Reads ahead. */
   fetchStreamed(
     peer: Peer,
     wanted: Request,
@@ -126,14 +109,14 @@ export class RequestClient<Request, Response> {
   }
 
   #openStream(peer: Peer, wanted: Request): OpenStream | undefined {
-    const { stream } = this.#kind;
+    const { path, stream } = this.#kind;
     assert(stream !== undefined, 'only catch-up requests can be streamed');
     if (this.#inProgress.size >= this.#options.limits.fetches) return undefined;
     const nonce = randomBytes(16).toString('hex');
     const stop = (): void => frames.close();
     const frames = new FetchStream({
       ...this.#options,
-      url: new URL(stream.path, peer.peerUrl),
+      url: new URL(path, peer.peerUrl),
       line: this.#sign(peer, nonce, wanted),
       reusesMemory: stream.reusesMemory === true,
       verify: (line, allocate) => this.#verify(line, peer.id, allocate),

@@ -43,8 +43,6 @@ interface Admitted<Request> {
 }
 
 const HEADERS = { 'content-type': STREAM_TYPE, 'cache-control': 'no-store', connection: 'close' };
-/** Responses are written in pieces of this size. Each completed write resets the idle timeout. */
-const PIECE_BYTES = 32 * 1024;
 const CREDIT = /^\d{1,15}$/;
 
 export class RequestServer<Request, Response> {
@@ -66,11 +64,11 @@ export class RequestServer<Request, Response> {
     response.on('close', () => silence.cancel());
     response.on('error', () => response.destroy());
     request.on('error', () => response.destroy());
-    if (request.url === this.#kind.path) this.#serveOne(request, response, silence);
+    if (this.#kind.stream === undefined) this.#serveOne(request, response);
     else this.#serveStream(request, response, silence);
   }
 
-  #serveOne(request: IncomingMessage, response: ServerResponse, silence: SilenceTimer): void {
+  #serveOne(request: IncomingMessage, response: ServerResponse): void {
     const pieces: Buffer[] = [];
     let length = 0;
     request.on('data', (piece: Buffer) => {
@@ -78,19 +76,13 @@ export class RequestServer<Request, Response> {
       pieces.push(piece);
       if (length > this.#options.limits.firstLineBytes) this.#refuse(response, 'lineTooLong');
     });
-    const write = (rest: Buffer): void => {
-      silence.restart();
-      if (response.destroyed) return;
-      if (rest.length <= PIECE_BYTES) response.end(rest);
-      else response.write(rest.subarray(0, PIECE_BYTES), () => write(rest.subarray(PIECE_BYTES)));
-    };
     request.on('end', () => {
       if (response.headersSent) return;
       const admitted = this.#admit(response, lineOf(Buffer.concat(pieces)));
       if (admitted === undefined) return;
       this.#respond(response, admitted, (line) => {
         response.writeHead(200, { ...HEADERS, 'content-length': bytesOfLine(line) });
-        write(Buffer.concat(line));
+        response.end(Buffer.concat(line));
       });
     });
   }

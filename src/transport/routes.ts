@@ -1,8 +1,6 @@
 /** The routes of the peer port, all with POST. */
 export const STREAM_PATH = '/paxos/v1/stream';
 export const HEARTBEATS_PATH = '/paxos/v1/heartbeats';
-export const CHOSEN_PATH = '/paxos/v1/chosen';
-export const SNAPSHOT_PATH = '/paxos/v1/snapshot';
 export const CHOSEN_STREAM_PATH = '/paxos/v1/chosen-stream';
 export const SNAPSHOT_STREAM_PATH = '/paxos/v1/snapshot-stream';
 export const PROBE_PATH = '/paxos/v1/probe';
@@ -19,8 +17,5 @@ export const STREAM_TYPE = 'application/x-ndjson';
 /** Content type of a refusal's body (RFC 9457). */
 export const PROBLEM_TYPE = 'application/problem+json';
 
-/**
- * The keep-alive line that tells a stream's sender that a frame is still being received. It is
- * backward compatible: versions up to 0.4.0 treat any response bytes as a keep-alive.
- */
+/** The keep-alive line that tells a stream's sender that a frame is still being received. */
 export const RECEIVING_LINE = '1\n';

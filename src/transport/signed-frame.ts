@@ -85,16 +85,6 @@ export function macKey(secret: Buffer | undefined): KeyObject {
   return createSecretKey(secret);
 }
 
-/**
- * Replicas of version 0.1.0 include a trailing line break of SYNOD_SECRET in their key. These are
- * the keys that they use for the same secret.
- */
-export function olderMacKeys(secret: Buffer | undefined): readonly KeyObject[] {
-  if (secret === undefined) return [];
-  const lineEnds = ['\n', '\r\n'].map((end) => Buffer.from(end));
-  return lineEnds.map((end) => createSecretKey(Buffer.concat([secret, end])));
-}
-
 function macOf(key: KeyObject, frame: Buffer | string): string {
   return createHmac('sha256', key).update(frame).digest('hex');
 }

@@ -69,7 +69,13 @@ async function useLeases({ store: { leases, locks } }: StoreFixture): Promise<vo
 }
 
 async function useCluster({ replica, store: { cluster } }: StoreFixture): Promise<void> {
-  const report = { epoch: 2, before: replica.deciders(), after: replica.deciders(), warnings: [] };
+  const report = {
+    epoch: 2,
+    before: replica.deciders(),
+    after: replica.deciders(),
+    warnings: [],
+    warningCodes: [],
+  };
   replica.orderOutcome = { type: 'changed', report };
   expect((await cluster.status()).members).toHaveLength(3);
   expect((await cluster.reports()).replicas).toMatchObject([{ id: 1 }, { id: 2 }, { id: 3 }]);

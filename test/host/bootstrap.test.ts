@@ -69,7 +69,7 @@ class Bench {
       members: MEMBERS,
       quorums: undefined,
       mayFound,
-      version: this.versions.get(id) ?? '0.2.0',
+      version: this.versions.get(id) ?? '0.9.0',
       runStep: (step) => step(),
       directory,
       membership: () => this.membership,
@@ -88,7 +88,7 @@ class Bench {
   #probedOf(id: ReplicaId): Probed | undefined {
     const incarnation = this.directories.get(id)?.incarnation;
     if (incarnation === undefined || this.unprobed.has(id)) return undefined;
-    const version = this.versions.get(id) ?? '0.2.0';
+    const version = this.versions.get(id) ?? '0.9.0';
     return { incarnation, version, clusterId: '', disk: 'ok', wallMs: 0 };
   }
 
@@ -142,15 +142,13 @@ describe('the founder', () => {
   });
 
   test('starts the cluster at the newest level that all members know', () => {
-    expect(founded().directories.get(3)?.genesis?.level).toBe(2);
+    expect(founded().directories.get(3)?.genesis?.level).toBe(9);
     const mixed = new Bench();
-    mixed.versions.set(2, '0.1.0');
+    mixed.versions.set(2, '0.8.0');
     for (const { id } of MEMBERS) mixed.start(id, new Directory(String(id)));
     mixed.tick(1, 2, 3);
     mixed.deliver();
-    expect(mixed.clusterOf(3)).toBeDefined();
-    // Version 0.1.0 refuses a record with a member that it does not know.
-    expect(Object.keys(mixed.directories.get(3)?.genesis ?? {})).not.toContain('level');
+    expect(mixed.directories.get(3)?.genesis?.level).toBe(8);
   });
 
   test('says which version is missing, and founds the cluster when it has it', () => {
@@ -232,6 +230,57 @@ describe('the founder', () => {
     for (const { from, message } of late) bench.replicas.get(1)?.receive(from, message);
     expect(late.length).toBeGreaterThan(1);
     expect(bench.founded).toEqual(['by 1']);
+  });
+});
+
+test.each([
+  { old: 1, waiting: 2 },
+  { old: 3, waiting: 1 },
+])('no cluster is founded until replica $old runs at least 0.8.0', ({ old, waiting }) => {
+  const bench = new Bench();
+  const run = (): void => {
+    bench.tick(1, 2, 3);
+    bench.deliver();
+  };
+  bench.versions.set(old, '0.7.0');
+  for (const { id } of MEMBERS) bench.start(id, new Directory(String(id)));
+  run();
+  run();
+  expect(bench.founded).toEqual([]);
+  // A founder of that version would found the cluster on these.
+  const echoes = bench.sent.filter(({ message, to }) => to === 1 && 'to' in message);
+  expect(echoes.length > 0).toBe(old !== 1);
+  expect(bench.replicas.get(waiting)?.waitsFor?.text).toBe(
+    `replica ${old} runs version 0.7.0; upgrade to version 0.8.0 or later first`,
+  );
+  bench.versions.clear();
+  bench.start(old, new Directory(String(old)));
+  run();
+  run();
+  expect(bench.directories.get(2)?.genesis?.level).toBe(9);
+});
+
+describe.each([8, 9])('at level %i, a refusal', (level) => {
+  test.each([
+    {
+      ids: [1, 2, 3],
+      code: 'refused_until_replaced',
+      reason:
+        'replica 3 is already a member with another data directory; the one it has now is empty or belongs to another replica. Restore its own data directory, or replace replica 3 by a new member',
+    },
+    { ids: [1, 2], code: 'refused_until_added', reason: 'replica 3 is not a member' },
+  ])('has the text of 0.8.0, and leads to $code', ({ code, ids, reason }) => {
+    const bench = founded();
+    const genesis = bench.directories.get(1)?.genesis ?? absent();
+    const members = genesis.members.filter(({ id }) => ids.includes(id));
+    bench.membership = { ...genesis, epoch: 2, members, level };
+    bench.start(3, new Directory('99'));
+    bench.tick(3);
+    bench.deliver();
+    const sent = bench.sent.at(-1)?.message ?? absent();
+    expect(sent).toMatchObject({ type: 'genesisRefused', reason });
+    expect('reasonCode' in sent).toBe(level === 9);
+    expect(bench.replicas.get(3)?.waitsFor?.code).toBe(code);
   });
 });
 

@@ -1,6 +1,6 @@
 /** The routes that change the members: what they accept, and how each outcome is answered. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { notice, warningFields } from '../../src/notices/notice.ts';
+import { notice, refusal, warningFields } from '../../src/notices/notice.ts';
 import type {
   ChangeReport,
   RequestedChange,
@@ -106,7 +106,7 @@ describe('a change of the members', () => {
   });
 
   test.each<[MembershipOutcome, number, string, string]>([
-    [{ type: 'refused', reason: 'because' }, 409, 'membership_refused', 'not_applied'],
+    [refusal(notice('change_overtaken')), 409, 'membership_refused', 'not_applied'],
     [{ type: 'notApplied', reason: 'noLeader' }, 503, 'no_leader', 'not_applied'],
     [{ type: 'unknown', reason: 'deadline' }, 504, 'timed_out', 'unknown'],
     [{ type: 'unknown', reason: 'leaderLost' }, 504, 'leader_lost', 'unknown'],

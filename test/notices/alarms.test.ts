@@ -1,6 +1,4 @@
-/** The core's alarms have only a text, so rewording one must not lose its code. */
 import { expect, test, vi } from 'vitest';
-import { noticeOfText } from '../../src/notices/older-replicas.ts';
 import type { Effect } from '../../src/paxos/effects.ts';
 import { NO_KNOWN_WRITES } from '../../src/transport/network.ts';
 import { Cores } from '../paxos/cores.ts';
@@ -12,7 +10,7 @@ const vote = { epoch: 1, ballot, slot: 1, command };
 const prepare = { type: 'prepare', epoch: 1, ballot, from: 1 } as const;
 
 function noticesOf(effects: readonly Effect[]) {
-  return effects.flatMap((one) => (one.type === 'alarm' ? noticeOfText(one.reason) : []));
+  return effects.flatMap((one) => (one.type === 'alarm' ? one.reasonCode : []));
 }
 
 test('each alarm of the core has a code and its values', () => {

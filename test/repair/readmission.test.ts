@@ -1,7 +1,6 @@
 /** A suspect asks to rejoin the cluster, and restarts with an empty disk only when it may. */
 import { beforeEach, describe, expect, test } from 'vitest';
 import { type Notice, notice, refusal } from '../../src/notices/notice.ts';
-import { noticeOfText } from '../../src/notices/older-replicas.ts';
 import type { Incarnation, Membership } from '../../src/paxos/membership.ts';
 import type {
   MembershipOutcome,
@@ -137,7 +136,7 @@ describe('a suspect', () => {
   test('reports the reason of a refusal once', () => {
     for (let at = 0; at < 3; at += 1) {
       tickFor(1_200);
-      ordered.at(-1)?.done({ type: 'refused', reason: 'the cluster would stop' });
+      ordered.at(-1)?.done(refusal(notice('other', { detail: 'the cluster would stop' })));
     }
     expect(events).toMatchObject([{ type: 'notLetIn', reason: 'the cluster would stop' }]);
   });
@@ -176,7 +175,7 @@ test.each([
   ['suspect', 'its log ends at write 5'],
   ['sound replica', undefined],
 ])('a %s warns once if its member has another data directory in a later epoch', (_, suspicion) => {
-  mark.suspicion = suspicion === undefined ? undefined : noticeOfText(suspicion);
+  mark.suspicion = suspicion === undefined ? undefined : notice('other', { detail: suspicion });
   const replaced = letIn('c'.repeat(32));
   readmission.takes({ ...replaced, epoch: THREE.epoch });
   expect(readmission.warning).toBeUndefined();

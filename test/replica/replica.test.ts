@@ -70,6 +70,12 @@ test("a peer that uses another replica's ballot raises an alarm", () => {
 test('under load, only a member that is really behind has a lag', () => {
   const world = new CalmWorld().start();
   const [asked = 0, other = 0] = world.followers;
+  const isHeard = () =>
+    world
+      .host(asked)
+      .status()
+      .members.every(({ version }) => version !== '');
+  world.until(isHeard, 'a status of each member');
   const lagsAfterWrites = (): number[] =>
     Array.from({ length: 200 }, () => {
       world.answered(world.write(world.leader, put('a')));

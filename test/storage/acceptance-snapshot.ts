@@ -1,12 +1,12 @@
 /**
  * Requirements for snapshots on every database: sent in chunks, staged, and installed as a whole.
  */
+import { createHash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { COMPACTION_KEY } from '../../src/kv/revisions.ts';
 import type { Database, Entry } from '../../src/storage/database/database.ts';
 import {
   bytesOf,
-  type DigestKind,
   encodeRecords,
   firstDigest,
   nextDigest,
@@ -394,7 +394,7 @@ function read(view: StateView, after: Uint8Array | undefined, maxBytes: number) 
 async function chunksOf(
   view: StateView,
   maxBytes: number,
-  digestKind: DigestKind = 'xxh64',
+  digestKind: 'sha256' | 'xxh64' = 'xxh64',
 ): Promise<SnapshotChunk[]> {
   const chunks: SnapshotChunk[] = [];
   let digest = firstDigest(ID, view.slot);
@@ -405,7 +405,10 @@ async function chunksOf(
     ({ more } = part);
     const records = encodeRecords(part.entries);
     expect(records.equals(part.records ?? records)).toBe(true);
-    digest = nextDigest(digest, records, digestKind);
+    digest =
+      digestKind === 'xxh64'
+        ? nextDigest(digest, records)
+        : createHash('sha256').update(digest, 'hex').update(records).digest('hex');
     after = part.entries.at(-1)?.[0];
     totals = {
       records: totals.records + part.entries.length,
@@ -423,14 +426,14 @@ function chunkOf(entries: readonly Entry[], slot = ITEMS): SnapshotChunk {
   return {
     index: 0,
     records,
-    digest: nextDigest(firstDigest(ID, slot), records, 'sha256'),
+    digest: nextDigest(firstDigest(ID, slot), records),
     totals,
   };
 }
 
 function rechained([only]: readonly SnapshotChunk[], slot: number): SnapshotChunk {
   if (only === undefined) throw new Error('no chunk');
-  return { ...only, digest: nextDigest(firstDigest(ID, slot), only.records, 'xxh64') };
+  return { ...only, digest: nextDigest(firstDigest(ID, slot), only.records) };
 }
 
 async function addAll(staging: Staging, chunks: readonly SnapshotChunk[]): Promise<Added> {

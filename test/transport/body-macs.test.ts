@@ -1,10 +1,9 @@
-/** From level 4 on, a long body has one MAC for all peers. Its frame is as safe as any other. */
+/** A long body has one MAC for all peers. Its frame is as safe as any other. */
 import { Buffer } from 'node:buffer';
 import { createDecipheriv, createHmac, hkdfSync } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { senderOf } from '../../src/dev/links/frame-lines.ts';
 import type { ReplicaId } from '../../src/paxos/ballot.ts';
-import { BODY_MACS } from '../../src/levels/gates.ts';
 import { MAX_RUNS } from '../../src/storage/state/lineage.ts';
 import { BodyMacs } from '../../src/transport/body-macs.ts';
 import { DEFAULT_LIMITS, MAX_REPLICA_ID } from '../../src/transport/limits.ts';
@@ -12,20 +11,19 @@ import { MessageSigner } from '../../src/transport/message-signer.ts';
 import { PeerDirectory } from '../../src/transport/peer-directory.ts';
 import { keysFor, PeerKeys, type PeerSecrets } from '../../src/transport/peer-keys.ts';
 import { macKey, MAX_FRAMING_BYTES, signLongFrame } from '../../src/transport/signed-frame.ts';
-import { accept, CLUSTER, heartbeat, incarnationOf, membershipOf, SECRET } from './network-kit.ts';
+import { accept, CLUSTER, incarnationOf, membershipOf, SECRET } from './network-kit.ts';
 
 const URLS = new Map([1, 2, 3].map((id) => [id, `http://127.0.0.1:${7600 + id}`] as const));
-const MEMBERSHIP = { ...membershipOf(URLS), level: BODY_MACS };
+const MEMBERSHIP = membershipOf(URLS);
 const NEW_SECRET = Buffer.from('the secret that comes after it');
 const LONG = accept(5, Buffer.alloc(4_096, 'a long command'));
 
-function replica(id: ReplicaId, level = BODY_MACS, secrets: PeerSecrets = { secret: SECRET }) {
+function replica(id: ReplicaId, secrets: PeerSecrets = { secret: SECRET }) {
   const directory = new PeerDirectory({ replicaId: id, incarnation: incarnationOf(id) });
-  directory.setMembership({ ...MEMBERSHIP, level });
+  directory.setMembership(MEMBERSHIP);
   const keys = new PeerKeys(keysFor(secrets));
   const signer = new MessageSigner(keys, directory, DEFAULT_LIMITS.lineBytes);
   return {
-    directory,
     keys,
     signer,
     sign: (to: ReplicaId, message = LONG) => signer.sign(to, message).subarray(0, -1),
@@ -109,7 +107,7 @@ describe('a long body', () => {
 
   it('reaches peers with different secrets, and is refused once its secret is given up', () => {
     const both = { secret: NEW_SECRET, previousSecret: SECRET };
-    const [sender, ahead] = [replica(1, BODY_MACS, both), replica(2, BODY_MACS, both)];
+    const [sender, ahead] = [replica(1, both), replica(2, both)];
     sender.verify(ahead.signer.signNewestHello(1).subarray(0, -1));
     const [withNew, withOld] = [sender.sign(2), sender.sign(3)];
     expect(ahead.verify(withNew)).toMatchObject({ body: LONG });
@@ -137,7 +135,7 @@ describe('a long body', () => {
     expect(Buffer.concat(line).length).toBeLessThanOrEqual(MAX_FRAMING_BYTES);
   });
 
-  it.each([5, 6])('arrives with the lineage only from level 6 on (level %i)', (level) => {
+  it('arrives with the lineage', () => {
     const runs = Array.from({ length: MAX_RUNS }, (_, at) => ({ slot: at + 1, hash: 2 ** 51 }));
     const history = { lineage: { slot: 99, hash: 7, runs }, hasMajority: false };
     const known = { sequence: 1, witnessed: 0, history };
@@ -145,31 +143,10 @@ describe('a long body', () => {
       { replicaId: 1, incarnation: incarnationOf(1) },
       () => known,
     );
-    directory.setMembership({ ...MEMBERSHIP, level });
+    directory.setMembership(MEMBERSHIP);
     const signer = new MessageSigner(macKey(SECRET), directory, DEFAULT_LIMITS.lineBytes);
     const line = signer.sign(2, accept(5, Buffer.alloc(200_000))).subarray(0, -1);
-    const knownWrites = { history: level === 6 ? history : undefined };
-    expect(replica(2, level).verify(line)).toMatchObject({ frame: { knownWrites } });
-  });
-});
-
-describe('while the level is raised', () => {
-  it('replicas on both sides of the change understand each other', () => {
-    const [ahead, behind] = [replica(1), replica(2, BODY_MACS - 1)];
-    expect(gmacOf(behind.sign(1))).toBeUndefined();
-    expect(ahead.verify(behind.sign(1))).toMatchObject({ body: LONG });
-    expect(behind.verify(ahead.sign(2))).toMatchObject({ body: LONG });
-  });
-
-  it('a replica that has left gets frames that older versions read', () => {
-    const sender = replica(1);
-    sender.directory.setMembership({ ...MEMBERSHIP, members: MEMBERSHIP.members.slice(0, 2) });
-    expect(gmacOf(sender.sign(2))).toBeDefined();
-    expect(gmacOf(sender.sign(3))).toBeUndefined();
-  });
-
-  it('short frames stay as they are', () => {
-    const lines = [BODY_MACS - 1, BODY_MACS].map((at) => replica(1, at).sign(2, heartbeat(1)));
-    expect(lines[1]).toEqual(lines[0]);
+    const knownWrites = { history };
+    expect(replica(2).verify(line)).toMatchObject({ frame: { knownWrites } });
   });
 });

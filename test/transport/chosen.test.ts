@@ -13,11 +13,10 @@ import {
 } from '../../src/transport/messages/chosen-messages.ts';
 import type { ChosenResponse, ChosenRequest } from '../../src/transport/network.ts';
 import { Malformed } from '../../src/transport/messages/json-checks.ts';
-import { SYSTEM_TIMERS, type Timers } from '../../src/transport/timers.ts';
 import { type Cluster, heartbeat, openCluster, membershipOf, type Station } from './network-kit.ts';
 import { until } from '../support/until.ts';
 import { afterSteps } from '../support/fake-clock.ts';
-import { chunk, signerOf, RawClient, RawServer } from './raw-peer.ts';
+import { challenged, chunk, signerOf, RawClient, RawServer } from './raw-peer.ts';
 
 const open: { close(): Promise<void> }[] = [];
 const NONCE = '9'.repeat(32);
@@ -114,34 +113,6 @@ describe('catch-up', () => {
     const slots = slotsOf(answer).map(({ slot }) => slot);
     expect(slots?.length).toBeGreaterThan(1);
     expect(slots).toEqual(proposals(5, slots?.length ?? 0).map(({ slot }) => slot));
-  });
-
-  it('parses a long response in a later turn, unless the network closes before', async () => {
-    const later = new Set<() => void>();
-    const timers: Timers = {
-      after(delayMs, action) {
-        if (delayMs > 0) return SYSTEM_TIMERS.after(delayMs, action);
-        later.add(action);
-        return () => void later.delete(action);
-      },
-    };
-    const cluster = await linkedCluster(2, { timers });
-    const bytes = Buffer.alloc(2 * 1024 * 1024, 1);
-    cluster.station(2).serveChosen = (_request, done) =>
-      done({ type: 'chosenSlots', chosenUpTo: 5, proposals: proposals(5, 1, bytes) });
-    const { network } = cluster.station(1);
-    const slots: number[] = [];
-    const ask = async (): Promise<void> => {
-      network.fetchChosen(2, REQUEST, (answer) => slots.push(slotsOf(answer).length));
-      await until(() => later.size === 1);
-    };
-    await ask();
-    expect(slots).toEqual([]);
-    for (const action of later) action();
-    expect(slots).toEqual([1]);
-    await ask();
-    await network.close();
-    expect(later.size).toBe(0);
   });
 
   it('does not delay the stream', async () => {
@@ -328,18 +299,12 @@ function request(signer: ReturnType<typeof signerOf>, change = {}, to = 1): Buff
 
 describe('a request for chosen slots', () => {
   const head =
-    'POST /paxos/v1/chosen HTTP/1.1\r\nHost: peer\r\nContent-Type: application/x-ndjson\r\n';
+    'POST /paxos/v1/chosen-stream HTTP/1.1\r\nHost: peer\r\nContent-Type: application/x-ndjson\r\n';
   const CHUNKED = `${head}Transfer-Encoding: chunked\r\n\r\n`;
 
   it.each<[string, (signer: ReturnType<typeof signerOf>) => Buffer | string, number, string]>([
     ['that is not a frame', () => 'give me\n', 400, 'badFrame'],
     ['without a line end', (signer) => request(signer).subarray(0, -1), 400, 'badFrame'],
-    [
-      'of two frames',
-      (signer) => Buffer.concat([request(signer), request(signer)]),
-      400,
-      'badFrame',
-    ],
     ['that is another message', (signer) => signer.sign(1, heartbeat(1)), 400, 'badMessage'],
     ['from slot 0', (signer) => request(signer, { from: 0 }), 400, 'badMessage'],
     ['from slot 2^53', (signer) => request(signer, { from: 2 ** 53 }), 400, 'badMessage'],
@@ -353,9 +318,10 @@ describe('a request for chosen slots', () => {
     const station = cluster.station(1);
     let served = 0;
     station.serveChosen = () => void (served += 1);
+    const signer = await challenged(signerOf(2, cluster.membership), station);
     const client = new RawClient(station.network.port);
     client.write(CHUNKED);
-    client.write(chunk(body(signerOf(2, cluster.membership))));
+    client.write(chunk(body(signer)));
     client.write('0\r\n\r\n');
     await client.closed;
     expect(client.status).toBe(status);

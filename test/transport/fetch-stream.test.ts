@@ -4,7 +4,6 @@ import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { Links } from '../../src/dev/links/links.ts';
-import { FETCH_STREAMS } from '../../src/levels/gates.ts';
 import { encodeRecords } from '../../src/storage/state/snapshot-chunk.ts';
 import {
   DEFAULT_LIMITS,
@@ -17,7 +16,7 @@ import { CHOSEN_STREAM_PATH, STREAM_TYPE } from '../../src/transport/routes.ts';
 import { SYSTEM_TIMERS, type Timers } from '../../src/transport/timers.ts';
 import { until } from '../support/until.ts';
 import { accept, heartbeat, membershipOf, openCluster, Station } from './network-kit.ts';
-import { chunk, RawClient, RawServer, signerOf } from './raw-peer.ts';
+import { challenged, chunk, RawClient, RawServer, signerOf } from './raw-peer.ts';
 
 const SLOTS = 100;
 const SLOT_BYTES = 192 * 1024;
@@ -68,7 +67,7 @@ class Valve {
 }
 
 /** Replica 1 reaches replica 2 through valves: for the responses to fetches, and for its stream. */
-async function pair(level = FETCH_STREAMS, limits: Partial<TransportLimits> = {}) {
+async function pair(limits: Partial<TransportLimits> = {}) {
   const timers = new FetchTimers();
   const [one, two] = [new Station(1), new Station(2)];
   await one.open({ limits, timers });
@@ -87,21 +86,19 @@ async function pair(level = FETCH_STREAMS, limits: Partial<TransportLimits> = {}
     });
   });
   const route = (url: string): void => {
-    const membership = {
-      ...membershipOf(
-        new Map([
-          [1, one.url],
-          [2, url],
-        ]),
-      ),
-      level,
-    };
+    const membership = membershipOf(
+      new Map([
+        [1, one.url],
+        [2, url],
+      ]),
+    );
     for (const { network } of [one, two]) network.setMembership(membership);
   };
   route(await proxy.listen());
   onTestFinished(async () => {
     await Promise.all([one.network.close(), two.network.close(), proxy.close()]);
   });
+  await until(() => one.network.isLinked(2));
   const served: number[] = [];
   const command = { type: 'batch', timeMs: 1, bytes: Buffer.alloc(SLOT_BYTES) } as const;
   two.serveChosen = ({ from }, done) => {
@@ -136,12 +133,6 @@ test('slots come over one connection, each once, and a bounded way ahead of the 
   expect(mostAhead).toBeLessThanOrEqual(MAX_READ_AHEAD_BYTES / FRAME_BYTES);
   expect([served.length, fetches.length]).toEqual([SLOTS, 1]);
   await until(() => fetches.every(({ closed }) => closed));
-});
-
-test('below level 5, each response has a request of its own', async () => {
-  const { fetch, fetches, served } = await pair(FETCH_STREAMS - 1);
-  for (const slot of [1, 2, 3]) expect(await fetch(slot)).toBe(slot);
-  expect([served, fetches.length]).toEqual([[1, 2, 3], 3]);
 });
 
 test('a stream is closed when other slots are wanted, or none for a long time', async () => {
@@ -203,8 +194,8 @@ test('a streamed snapshot reuses its memory, but not before the next chunk is as
   expect(memory.size).toBeLessThanOrEqual(MAX_READ_AHEAD_BYTES / FRAME_BYTES + 2);
 });
 
-test.each([4, 5])('at level %i, a fetch ends on silence and not on duration', async (level) => {
-  const { fetch, responses, timers } = await pair(level);
+test('a fetch ends on silence and not on duration', async () => {
+  const { fetch, responses, timers } = await pair();
   let pieces = 0;
   const onProgress = (): boolean => (pieces += 1) > 0;
   const trickle = async (thenMs: number): Promise<void> => {
@@ -222,8 +213,8 @@ test.each([4, 5])('at level %i, a fetch ends on silence and not on duration', as
   expect(await silent).toBeUndefined();
 });
 
-test.each([4, 5])('at level %i, a response that is not wanted leaves the link', async (level) => {
-  const { fetch, fetches, responses } = await pair(level);
+test('a response that is not wanted leaves the link', async () => {
+  const { fetch, fetches, responses } = await pair();
   responses.allow(1_000);
   const aborted = fetch(1, () => false);
   await until(() => fetches[0]?.closed === true);
@@ -279,19 +270,20 @@ test.each([
 ])('%s is refused', async (_name, line, status) => {
   const cluster = await openCluster(2);
   onTestFinished(() => cluster.close());
+  const signer = await challenged(signerOf(2, cluster.membership), cluster.station(1));
   const client = new RawClient(cluster.station(1).network.port);
   const body = Buffer.from(encodeFetch('9'.repeat(32), { epoch: 1, from: 1, maxBytes: 1 }));
   client.write(
     `POST ${CHOSEN_STREAM_PATH} HTTP/1.1\r\nHost: peer\r\nContent-Type: ${STREAM_TYPE}\r\nTransfer-Encoding: chunked\r\n\r\n`,
   );
-  client.write(chunk(signerOf(2, cluster.membership).signBody(1, 'fetchChosen', body)));
+  client.write(chunk(signer.signBody(1, 'fetchChosen', body)));
   client.write(chunk(line));
   await client.closed;
   expect(client.status).toBe(status);
 });
 
 test('proposals that wait for a slow peer are not overwritten by later ones', async () => {
-  const { one, route, two } = await pair(FETCH_STREAMS, { silentPeriods: Infinity });
+  const { one, route, two } = await pair({ silentPeriods: Infinity });
   const sockets: Socket[] = [];
   const proxy = new RawServer((near) => {
     const far = connect(two.network.port, '127.0.0.1').on('error', () => {});

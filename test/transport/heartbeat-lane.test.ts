@@ -2,8 +2,6 @@
 import { Buffer } from 'node:buffer';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Links } from '../../src/dev/links/links.ts';
-import { HEARTBEAT_LANES } from '../../src/levels/gates.ts';
-import type { Level } from '../../src/paxos/cluster-level.ts';
 import { HeartbeatLane } from '../../src/transport/heartbeat-lane.ts';
 import { accept, heartbeat, membershipOf, Station } from './network-kit.ts';
 import { until } from '../support/until.ts';
@@ -11,7 +9,7 @@ import { until } from '../support/until.ts';
 const LARGE = Buffer.alloc(1_000_000);
 
 /** Two replicas that reach each other through the links. */
-async function linkedPair(level: Level) {
+async function linkedPair() {
   const [sender, receiver] = [new Station(1), new Station(2)];
   await Promise.all([sender.open(), receiver.open()]);
   const host = '127.0.0.1';
@@ -23,7 +21,7 @@ async function linkedPair(level: Level) {
   });
   const urls = new Map([1, 2].map((id) => [id, `http://${host}:${links.portTo(id)}`]));
   for (const { network } of [sender, receiver]) {
-    network.setMembership({ ...membershipOf(urls), level });
+    network.setMembership(membershipOf(urls));
   }
   await until(() => sender.network.isLinked(2));
   const types = (): string[] => receiver.messages.map(({ type }) => type);
@@ -31,7 +29,7 @@ async function linkedPair(level: Level) {
 }
 
 test('a heartbeat arrives before the proposal that fills the link', async () => {
-  const { links, receiver, sender, types } = await linkedPair(HEARTBEAT_LANES);
+  const { links, receiver, sender, types } = await linkedPair();
   links.setRules(1, 2, { bytesPerSecond: 50_000 });
   sender.network.send(2, accept(1, LARGE));
   await until(() => sender.network.send(2, heartbeat(0)) && types().length > 0);
@@ -41,12 +39,12 @@ test('a heartbeat arrives before the proposal that fills the link', async () => 
   await until(() => types().includes('accept'));
 });
 
-test.each([
-  ['below level 4', HEARTBEAT_LANES - 1, LARGE],
-  ['after small messages', HEARTBEAT_LANES, Buffer.alloc(100)],
-])('%s, each heartbeat is sent once and in order', async (_, level, bytes) => {
-  const { receiver, sender } = await linkedPair(level);
-  const sent = [accept(1, bytes), ...Array.from({ length: 30 }, (__, slot) => heartbeat(slot))];
+test('after small messages, each heartbeat is sent once and in order', async () => {
+  const { receiver, sender } = await linkedPair();
+  const sent = [
+    accept(1, Buffer.alloc(100)),
+    ...Array.from({ length: 30 }, (__, slot) => heartbeat(slot)),
+  ];
   for (const [index, message] of sent.entries()) {
     sender.network.send(2, message);
     await until(() => receiver.messages.length > index);
@@ -55,7 +53,7 @@ test.each([
 });
 
 test('the end of the sender is reported once', async () => {
-  const { receiver, sender, types } = await linkedPair(HEARTBEAT_LANES);
+  const { receiver, sender, types } = await linkedPair();
   sender.network.send(2, accept(1, LARGE));
   let sent = 1;
   await until(() => {
@@ -69,15 +67,15 @@ test('the end of the sender is reported once', async () => {
 });
 
 test('a message that waits for the next turn because it is long is not overtaken', async () => {
-  const { sender, types } = await linkedPair(HEARTBEAT_LANES - 1);
+  const { sender, types } = await linkedPair();
   sender.network.send(2, accept(1, Buffer.alloc(2_000_000)));
-  sender.network.send(2, heartbeat(0));
+  sender.network.send(2, { type: 'epochEnded', epoch: 1, slot: 1 });
   await until(() => types().length === 2);
-  expect(types()).toEqual(['accept', 'heartbeat']);
+  expect(types()).toEqual(['accept', 'epochEnded']);
 });
 
 test('the answer to a read arrives before the proposal that fills the link', async () => {
-  const { links, sender, types } = await linkedPair(HEARTBEAT_LANES);
+  const { links, sender, types } = await linkedPair();
   links.setRules(1, 2, { bytesPerSecond: 50_000 });
   sender.network.send(2, accept(1, LARGE));
   const ballot = { round: 1, leader: 1 };
@@ -94,7 +92,7 @@ test.for([
   { sent: [1, 2, 1], vote: { slot: 2 }, isCopied: true, when: 'a vote before a repetition' },
   { sent: [1], vote: { slot: 1, epoch: 2 }, isCopied: true, when: 'a vote in another epoch' },
 ])('after $when, heartbeats are copied: $isCopied', async ({ isCopied, sent, vote }) => {
-  const { receiver, sender, types } = await linkedPair(HEARTBEAT_LANES);
+  const { receiver, sender, types } = await linkedPair();
   for (const slot of sent) sender.network.send(2, accept(slot, LARGE));
   // The second stream is open once a heartbeat has arrived twice.
   let beats = 0;

@@ -2,6 +2,7 @@
  * Probes and membership requests over HTTP: who may send them, what is answered, and what is refused.
  */
 import { afterEach, describe, expect, it } from 'vitest';
+import { notice, refusal, warningFields } from '../../src/notices/notice.ts';
 import { MEMBERSHIP } from '../../src/transport/messages/membership-messages.ts';
 import type {
   RequestedChange,
@@ -29,7 +30,13 @@ const SOME = {
   reachable: [1],
   tolerates: 0,
 };
-const REPORT = { epoch: 7, before: SOME, after: { ...SOME, voters: [1] }, warnings: ['careful'] };
+const REPORT = {
+  epoch: 7,
+  before: SOME,
+  after: { ...SOME, voters: [1] },
+  ...warningFields([notice('no_spare_for_writes')]),
+};
+const REFUSED = refusal(notice('change_overtaken'));
 const CHANGES: readonly RequestedChange[] = [
   { type: 'add', id: 4, address: ADDRESS, role: 'nonVoting' },
   { type: 'remove', id: 65_535 },
@@ -44,7 +51,7 @@ const CHANGES: readonly RequestedChange[] = [
 const OUTCOMES: readonly MembershipOutcome[] = [
   { type: 'changed', report: REPORT },
   { type: 'planned', report: REPORT },
-  { type: 'refused', reason: 'because' },
+  REFUSED,
   { type: 'notApplied', reason: 'noLeader' },
   { type: 'unknown', reason: 'steppedDown' },
 ];
@@ -75,9 +82,9 @@ describe('a request to change the membership', () => {
     const asked: MembershipRequest[] = [];
     cluster.station(2).serveMembershipRequest = (got, done) => {
       asked.push(got);
-      done({ type: 'refused', reason: 'no' });
+      done(REFUSED);
     };
-    expect(await give(cluster.station(1), 2, request)).toEqual({ type: 'refused', reason: 'no' });
+    expect(await give(cluster.station(1), 2, request)).toEqual(REFUSED);
     expect(asked).toEqual([request]);
   });
 
@@ -95,14 +102,13 @@ describe('a request to change the membership', () => {
   it('with a very long reason for its refusal still returns the refusal', async () => {
     const cluster = await linked();
     const reason = 'x'.repeat(5_000);
-    cluster.station(2).serveMembershipRequest = (_request, done) =>
-      done({ type: 'refused', reason });
+    cluster.station(2).serveMembershipRequest = (_request, done) => done({ ...REFUSED, reason });
     const request: MembershipRequest = {
       order: { type: 'remove', id: 1 },
       dryRun: false,
       remainingMs: 1,
     };
-    const refused = { type: 'refused', reason: 'x'.repeat(256) };
+    const refused = { ...REFUSED, reason: 'x'.repeat(256) };
     expect(await give(cluster.station(1), 2, request)).toEqual(refused);
   });
 
@@ -169,7 +175,7 @@ describe('the bodies', () => {
     ['to another request', { nonce: '8'.repeat(32) }],
     ['of an unknown type', { outcome: { type: 'maybe' } }],
     ['with an unknown reason', { outcome: { type: 'notApplied', reason: 'tired' } }],
-    ['with an endless reason', { outcome: { type: 'refused', reason: 'x'.repeat(10_000) } }],
+    ['with an endless reason', { outcome: { ...REFUSED, reason: 'x'.repeat(10_000) } }],
     ['with half a report', { outcome: { type: 'changed', report: { epoch: 1 } } }],
   ])('an outcome %s', (_, change) => {
     const answer = { type: 'order', nonce: NONCE, outcome: OUTCOMES[2], ...change };

@@ -9,7 +9,7 @@ import { SYSTEM_TIMERS, type Timers } from '../../src/transport/timers.ts';
 import { accept, heartbeat, membershipOf, Station } from './network-kit.ts';
 import { until } from '../support/until.ts';
 import { afterSteps } from '../support/fake-clock.ts';
-import { chunk, signerOf, RawClient, RawServer, WELCOME } from './raw-peer.ts';
+import { challenged, chunk, signerOf, RawClient, RawServer, WELCOME } from './raw-peer.ts';
 
 const open: { close(): Promise<void> }[] = [];
 
@@ -140,18 +140,14 @@ describe('a peer that goes silent without closing', () => {
 
   it('is noticed by the replica that receives from it', async () => {
     const [one] = await withPeer3('http://127.0.0.1:9', limits);
-    const client = RawClient.stream(
-      one.network.port,
-      signerOf(
-        3,
-        membershipOf(
-          new Map([
-            [1, one.url],
-            [3, 'http://127.0.0.1:9'],
-          ]),
-        ),
-      ).sign(1, { type: 'hello' }),
+    const membership = membershipOf(
+      new Map([
+        [1, one.url],
+        [3, 'http://127.0.0.1:9'],
+      ]),
     );
+    const signer = await challenged(signerOf(3, membership), one);
+    const client = RawClient.stream(one.network.port, signer.sign(1, { type: 'hello' }));
     await until(() => one.links.includes('+3'));
     await until(() => one.links.includes('-3'));
     await client.closed;

@@ -9,7 +9,7 @@ import type { RefusalReason } from '../../src/transport/refusal.ts';
 import { accept, heartbeat, incarnationOf, membershipOf, SECRET, Station } from './network-kit.ts';
 import { until } from '../support/until.ts';
 import { afterSteps } from '../support/fake-clock.ts';
-import { chunk, signerOf, RawClient, STREAM_HEAD } from './raw-peer.ts';
+import { challenged, chunk, signerOf, RawClient, STREAM_HEAD } from './raw-peer.ts';
 
 const LIMITS = {
   handshakeMs: 150,
@@ -29,6 +29,7 @@ const peer = signerOf(1, MEMBERSHIP);
 beforeAll(async () => {
   await station.open({ limits: LIMITS, timers: { after: afterSteps } });
   station.network.setMembership(MEMBERSHIP);
+  await challenged(peer, station);
 });
 afterAll(() => station.network.close());
 beforeEach(() => {
@@ -64,6 +65,7 @@ function forged(change: (frame: string) => string): Buffer {
     toIncarnation: incarnationOf(2),
     sequence: 0,
     witnessed: 0,
+    once: peer.challenges.onceFor(2, 'hello'),
     body: heartbeat(1),
   });
   return signedLine(change(words));
@@ -208,7 +210,10 @@ describe('the first frame of a stream', () => {
   });
 
   it('may carry any message that is allowed', async () => {
-    const client = RawClient.stream(station.network.port, peer.sign(2, heartbeat(3)));
+    const client = RawClient.stream(
+      station.network.port,
+      forged((frame) => frame),
+    );
     await until(() => station.heard.length === 1 && client.status === 200);
     client.destroy();
     await until(() => station.links.length === 2);
@@ -305,7 +310,7 @@ describe('a running stream', () => {
     await until(() => member.status === 200);
     const impostor = RawClient.stream(
       station.network.port,
-      signerOf(1, MEMBERSHIP, { life: 9 }).sign(2, HELLO),
+      (await challenged(signerOf(1, MEMBERSHIP, { life: 9 }), station)).sign(2, HELLO),
     );
     await until(() => impostor.status === 200);
     impostor.destroy();
@@ -357,7 +362,7 @@ describe('other HTTP requests', () => {
       404,
     ],
     ['GET', `GET /paxos/v1/stream HTTP/1.1\r\n${HOST}\r\n`, 405],
-    ['PUT', `PUT /paxos/v1/chosen HTTP/1.1\r\n${HOST}Content-Length: 0\r\n\r\n`, 405],
+    ['PUT', `PUT /paxos/v1/probe HTTP/1.1\r\n${HOST}Content-Length: 0\r\n\r\n`, 405],
     ['TRACE', `TRACE /paxos/v1/stream HTTP/1.1\r\n${HOST}\r\n`, 405],
     ['OPTIONS *', `OPTIONS * HTTP/1.1\r\n${HOST}\r\n`, 404],
     ['CONNECT', `CONNECT peer:80 HTTP/1.1\r\n${HOST}\r\n`, 400],

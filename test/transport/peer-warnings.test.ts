@@ -12,7 +12,23 @@ import {
   type PeerWarning,
 } from '../../src/transport/peer-warnings.ts';
 import { heartbeat, membershipOf, Station } from './network-kit.ts';
+import { RawServer, WELCOME } from './raw-peer.ts';
 import { until } from '../support/until.ts';
+
+const STATUS = {
+  type: 'status',
+  epoch: 1,
+  promised: { round: 1, leader: 1 },
+  chosenUpTo: 0,
+  appliedUpTo: 0,
+  stateHash: '0'.repeat(16),
+  revision: 0,
+  floor: 0,
+  version: '0.8.0',
+  suspect: false,
+  disk: 'ok',
+  known: [],
+} as const;
 
 const open: { close(): Promise<void> }[] = [];
 
@@ -31,6 +47,47 @@ async function stations(options: readonly { secret?: Buffer }[]): Promise<[Stati
 function urlsOf(...all: readonly Station[]): Map<number, string> {
   return new Map(all.map((station) => [station.id, station.url]));
 }
+
+describe('a peer of a version before 0.8.0', () => {
+  const tooOld = [{ code: 'peer_other_version' }];
+
+  it('gets no stream if it gives no challenge', async () => {
+    const [one] = await stations([{}, {}]);
+    const welcome = WELCOME.replace(/Synod-Challenge.*\r\n/, '');
+    const server = new RawServer((socket) => socket.resume().write(welcome));
+    one.network.setPeers([{ id: 2, peerUrl: await server.listen() }]);
+    open.push(server);
+    await until(() => one.troubles.length > 0);
+    expect(one.network.warnings()).toMatchObject(tooOld);
+    expect(one.changes.filter(({ linked }) => linked)).toEqual([]);
+  });
+
+  it('can only be probed from its first status on, until it is upgraded', async () => {
+    const [one, two] = await stations([{}, {}]);
+    const membership = membershipOf(urlsOf(one, two));
+    for (const { network } of [one, two]) network.setMembership(membership);
+    await until(() => two.network.isLinked(1));
+    two.network.send(1, { ...STATUS, version: '0.7.0' });
+    two.network.send(1, heartbeat(1));
+    await until(() => one.network.refusals.badVersion === 2);
+    one.serveChosen = (_, done) => done({ type: 'trimmed', floor: 1 });
+    const request = { epoch: 1, from: 1, maxBytes: 1 };
+    expect(await new Promise((done) => two.network.fetchChosen(1, request, done))).toBeUndefined();
+    expect(one.network.warnings()).toMatchObject(tooOld);
+    const probed = { incarnation: 'e'.repeat(32), version: '0.7.0', clusterId: '', wallMs: 0 };
+    two.serveProbe = () => ({ ...probed, disk: 'ok' });
+    const at = { id: 2, peerUrl: two.url };
+    expect(await new Promise((done) => one.network.probe(at, done))).toMatchObject(probed);
+
+    const upgraded = new Station(2);
+    await upgraded.open();
+    open.push(upgraded.network);
+    upgraded.network.setMembership(membership);
+    await until(() => upgraded.network.send(1, STATUS));
+    await until(() => one.heard.length > 0);
+    expect(one.messages).toEqual([STATUS]);
+  });
+});
 
 describe('both ends report a peer', () => {
   it('with another secret, before and after genesis', async () => {

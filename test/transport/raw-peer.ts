@@ -9,7 +9,7 @@ import { MessageSigner } from '../../src/transport/message-signer.ts';
 import { refusalIn } from '../../src/transport/peer-warnings.ts';
 import { STREAM_PATH } from '../../src/transport/routes.ts';
 import { macKey } from '../../src/transport/signed-frame.ts';
-import { incarnationOf, SECRET } from './network-kit.ts';
+import { incarnationOf, SECRET, type Station } from './network-kit.ts';
 
 const LINE_BYTES = 8 * 1024 * 1024;
 
@@ -29,6 +29,15 @@ export function signerOf(
   const directory = new PeerDirectory({ replicaId: id, incarnation: incarnationOf(id, life) });
   directory.setMembership(membership);
   return new MessageSigner(macKey(secret), directory, LINE_BYTES);
+}
+
+/** Gets the station's challenge for a signer, from the refusal of a stream that lacks it. */
+export async function challenged(signer: MessageSigner, station: Station): Promise<MessageSigner> {
+  const hello = signer.sign(station.id, { type: 'hello' });
+  const client = RawClient.stream(station.network.port, hello);
+  await client.closed;
+  signer.challenges.note(station.id, /synod-challenge: (\w+)/.exec(client.text)?.[1]);
+  return signer;
 }
 
 export const STREAM_HEAD =
@@ -112,7 +121,8 @@ export class RawServer {
 
 /** The head of a response that accepts a stream. */
 export const WELCOME =
-  'HTTP/1.1 200 OK\r\nContent-Type: application/x-ndjson\r\nTransfer-Encoding: chunked\r\n\r\n';
+  'HTTP/1.1 200 OK\r\nContent-Type: application/x-ndjson\r\nTransfer-Encoding: chunked\r\n' +
+  `Synod-Challenge: ${'c'.repeat(32)}\r\n\r\n`;
 
 /** Posts a frame, given without its line end. Returns the reason of the refusal, or `served`. */
 export async function postFrame(url: string, path: string, line: Buffer): Promise<string> {

@@ -3,30 +3,30 @@ import { fail } from 'node:assert';
 import { Buffer } from 'node:buffer';
 import { expect, onTestFinished, test } from 'vitest';
 import { Links } from '../../src/dev/links/links.ts';
-import { CHALLENGES } from '../../src/levels/gates.ts';
+import { notice, refusal } from '../../src/notices/notice.ts';
 import { MEMBERSHIP } from '../../src/transport/messages/membership-messages.ts';
 import { REMEMBERED_RUNS, REMEMBERED_SERIALS } from '../../src/transport/replay-rules.ts';
 import * as routes from '../../src/transport/routes.ts';
 import { until } from '../support/until.ts';
 import { Cluster, heartbeat, membershipOf, Station } from './network-kit.ts';
-import { chunk, postFrame, RawClient, signerOf } from './raw-peer.ts';
+import { postFrame, signerOf } from './raw-peer.ts';
 
 const REQUEST = { order: { type: 'remove', id: 3 }, dryRun: false, remainingMs: 1_000 } as const;
-const SERVED = { type: 'refused', reason: 'served' } as const;
+const SERVED = refusal(notice('change_overtaken'));
 const IN_BALLOT = { epoch: 1, ballot: { round: 1, leader: 1 } };
 const HAND_OVER = { type: 'handOver', ...IN_BALLOT, to: 3 } as const;
 const TAKE_OVER = { type: 'takeOver', ...IN_BALLOT, chosenUpTo: 0 } as const;
 const host = '127.0.0.1';
 
 /** Three stations. What station 1 sends to station 2 is recorded. */
-async function recording(level = CHALLENGES) {
+async function recording() {
   const stations = [new Station(1), new Station(2), new Station(3)] as const;
   const [sender, receiver, third] = stations;
   for (const station of stations) await station.open();
   const targets = stations.map(({ id, network }) => ({ id, host, port: network.port }));
   const links = await Links.open({ host, targets });
   const urls = new Map(stations.map(({ id }) => [id, `http://${host}:${links.portTo(id)}`]));
-  const membership = { ...membershipOf(urls), level };
+  const membership = membershipOf(urls);
   const cluster = new Cluster(stations, membership);
   onTestFinished(() => cluster.close().then(() => links.close()));
   const lines = new Map<string, Buffer>();
@@ -55,8 +55,8 @@ async function recording(level = CHALLENGES) {
   return { sender, receiver, third, links, membership, served, last, order, post, restart };
 }
 
-test.for([CHALLENGES - 1, CHALLENGES])('at level %i, an order is executed once', async (level) => {
-  const { last, order, post, receiver, restart, sender, served, third } = await recording(level);
+test('an order is executed once', async () => {
+  const { last, order, post, receiver, restart, sender, served, third } = await recording();
   expect(await order()).toEqual(SERVED);
   const line = last('order');
   expect(await post(line)).toBe('replayed');
@@ -70,24 +70,11 @@ test.for([CHALLENGES - 1, CHALLENGES])('at level %i, an order is executed once',
   expect(await order()).toEqual(SERVED);
 });
 
-test('an order of an older version is served only until the level is raised', async () => {
-  const { membership, order, post, receiver } = await recording(CHALLENGES - 1);
+test('an order without a challenge is refused', async () => {
+  const { membership, post } = await recording();
   const body = Buffer.from(MEMBERSHIP.encodeRequest('9'.repeat(32), REQUEST));
   const line = signerOf(1, membership).signBody(2, 'order', body).subarray(0, -1);
-  expect(await post(line)).toBe('served');
-  const raised = { ...membership, level: CHALLENGES };
-  receiver.network.setMembership(raised);
   expect(await post(line)).toBe('wrongChallenge');
-  // The sender has not learned of the level yet.
-  expect(await order()).toEqual(SERVED);
-  receiver.network.setMembership({ ...raised, members: raised.members.slice(1) });
-  expect(await post(line)).toBe('wrongChallenge');
-});
-
-test('a peer that may have gone back to an older version gets a hello that it knows', async () => {
-  const { last, receiver, restart } = await recording(CHALLENGES - 1);
-  await restart(receiver);
-  expect(last('hello').toString()).not.toContain('"once"');
 });
 
 test('no recorded frame opens a stream, which would end the real one', async () => {
@@ -119,10 +106,8 @@ test('a recorded fetch gets no data', async () => {
   const { network } = sender;
   await new Promise((done) => network.fetchChosen(2, { epoch: 1, from: 1, maxBytes: 1 }, done));
   await new Promise((done) => network.fetchSnapshot(2, chunks, done));
-  for (const path of [routes.CHOSEN_PATH, routes.CHOSEN_STREAM_PATH])
-    expect(await post(last('fetchChosen'), path)).toBe('replayed');
-  for (const path of [routes.SNAPSHOT_PATH, routes.SNAPSHOT_STREAM_PATH])
-    expect(await post(last('fetchSnapshot'), path)).toBe('replayed');
+  expect(await post(last('fetchChosen'), routes.CHOSEN_STREAM_PATH)).toBe('replayed');
+  expect(await post(last('fetchSnapshot'), routes.SNAPSHOT_STREAM_PATH)).toBe('replayed');
 });
 
 test('an order gets its response although the link duplicates it', async () => {
@@ -150,13 +135,8 @@ test('an order stays used up when the receiver forgets its serial, and then its 
   expect(await post(line)).toBe('wrongChallenge');
 });
 
-test('an empty replica of an older version can still introduce itself', async () => {
-  const { membership, receiver } = await recording();
-  const signer = signerOf(1, membership, { life: 2 });
-  const client = RawClient.stream(receiver.network.port, signer.sign(2, { type: 'hello' }));
-  const message = { type: 'introduce', incarnation: 'a'.repeat(32) } as const;
-  client.write(chunk(signer.sign(2, message)));
-  await until(() => receiver.heard.length === 1);
-  client.destroy();
-  expect(receiver.messages).toEqual([message]);
+test('an empty replica needs the challenge too', async () => {
+  const { membership, post } = await recording();
+  const hello = signerOf(1, membership, { life: 2 }).sign(2, { type: 'hello' });
+  expect(await post(hello.subarray(0, -1), routes.STREAM_PATH)).toBe('wrongChallenge');
 });

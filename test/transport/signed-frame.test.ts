@@ -9,8 +9,7 @@ import { describe, expect, it } from 'vitest';
 import type { ReplicaId } from '../../src/paxos/ballot.ts';
 import { PeerDirectory } from '../../src/transport/peer-directory.ts';
 import { MessageSigner } from '../../src/transport/message-signer.ts';
-import { PeerKeys } from '../../src/transport/peer-keys.ts';
-import { macKey, olderMacKeys, verifyFrame, signFrame } from '../../src/transport/signed-frame.ts';
+import { macKey, verifyFrame, signFrame } from '../../src/transport/signed-frame.ts';
 import type { PeerMessage } from '../../src/transport/messages/messages.ts';
 import { LineSplitter } from '../../src/transport/line-splitter.ts';
 import { DEFAULT_LIMITS } from '../../src/transport/limits.ts';
@@ -89,31 +88,6 @@ describe('a frame', () => {
     );
     expect(signerOf(2).verify(withoutEnd(none.sign(2, { type: 'hello' })))).toBe('badMac');
   });
-
-  it.each(['\n', '\r\n'])(
-    'of an older version, whose secret ends in %j, is accepted and answered',
-    (end) => {
-      const directory = new PeerDirectory(
-        { replicaId: 2, incarnation: incarnationOf(2) },
-        () => KNOWN_WRITES,
-      );
-      directory.setMembership(membershipOf(URLS));
-      const signer = new MessageSigner(
-        new PeerKeys({ newest: KEY, older: olderMacKeys(SECRET) }),
-        directory,
-        DEFAULT_LIMITS.lineBytes,
-      );
-      const older = signerOf(1, Buffer.concat([SECRET, Buffer.from(end)]));
-      expect(older.verify(withoutEnd(signer.sign(1, message)))).toBe('badMac');
-      expect(signer.verify(withoutEnd(older.sign(2, message)))).toMatchObject({ body: message });
-      expect(older.verify(withoutEnd(signer.sign(1, message)))).toMatchObject({ body: message });
-      // A peer without the line break is still understood, and so is the older one.
-      expect(signer.verify(withoutEnd(signerOf(3).sign(2, message)))).toMatchObject({
-        body: message,
-      });
-      expect(older.verify(withoutEnd(signer.sign(1, message)))).toMatchObject({ body: message });
-    },
-  );
 
   it('needs a secret of sufficient length', () => {
     expect(() => macKey(Buffer.alloc(0))).toThrow('at least 16 bytes');

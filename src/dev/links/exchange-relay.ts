@@ -1,7 +1,7 @@
 /**
- * Proxies one request and its response between replicas: a log fetch, snapshot chunk, probe or
- * membership change. Each is a single frame, subject to the fault rules for its direction. Frames
- * are dropped silently, so the requesting peer times out.
+ * Proxies one request and its response between replicas: a probe, report or membership change.
+ * Each is a single frame, subject to the fault rules for its direction. Frames are
+ * dropped silently, so the requesting peer times out.
  */
 import { Buffer } from 'node:buffer';
 import { problemText } from '../../transport/refusal.ts';

@@ -9,7 +9,6 @@ import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import {
   bytesOf,
-  type DigestKind,
   encodeRecords,
   firstDigest,
   nextDigest,
@@ -27,10 +26,8 @@ export interface SnapshotSenderOptions {
   /** Opens a consistent view of the state; `undefined` if there is no state yet. */
   readonly openView: (watchScan: WatchScan) => StateView | undefined;
   readonly watchDisk: WatchScan;
-  /** Estimates a snapshot's size; `undefined` if unknown or not to be sent to this peer. */
-  readonly expectedBytes?: (to: ReplicaId) => number | undefined;
-  /** The digest for a peer's chunks. Defaults to SHA-256, which all versions know. */
-  readonly digestKind?: (to: ReplicaId) => DigestKind;
+  /** Estimates a snapshot's size; `undefined` if it is not known. */
+  readonly expectedBytes?: () => number | undefined;
   readonly clock: Clock;
   readonly limits: SnapshotLimits;
   /** Generates a snapshot id: 32 random hexadecimal digits. */
@@ -73,7 +70,6 @@ interface Sending {
   readonly to: ReplicaId;
   readonly id: string;
   readonly view: StateView;
-  readonly digestKind: DigestKind;
   readonly expectedBytes: number | undefined;
   /** Start positions of the recent chunks and the next one, keyed by chunk number. */
   readonly positions: Map<number, Position>;
@@ -232,9 +228,8 @@ export class SnapshotSender {
     const start = { index: 0, after: NOTHING, digest, records: 0, bytes: 0 };
     const place = { positions: new Map([[0, start]]), last: start, next: start, chunk: undefined };
     const use = { usedAtMs: 0, isDone: false, isFirstLate: false, waiting: undefined };
-    const expectedBytes = this.#options.expectedBytes?.(from);
-    const digestKind = this.#options.digestKind?.(from) ?? 'sha256';
-    const sending: Sending = { to: from, id, view, digestKind, expectedBytes, ...place, ...use };
+    const expectedBytes = this.#options.expectedBytes?.();
+    const sending: Sending = { to: from, id, view, expectedBytes, ...place, ...use };
     this.#sendings.set(from, sending);
     this.#options.onSending('begun', from, view.slot);
     this.#queue(sending, request, done);
@@ -308,7 +303,7 @@ export class SnapshotSender {
       index: position.index + 1,
       // The key is copied, because it may be part of a much larger buffer.
       after: new Uint8Array(entries.at(-1)?.[0] ?? position.after),
-      digest: nextDigest(position.digest, records, sending.digestKind),
+      digest: nextDigest(position.digest, records),
       records: position.records + entries.length,
       bytes: position.bytes + bytesOf(entries),
     };

@@ -4,8 +4,6 @@
  */
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
-import { FETCH_STREAMS, XXH64_CHUNKS } from '../../levels/gates.ts';
-import { type Level, levelOf } from '../../paxos/cluster-level.ts';
 import { type Membership, memberOf } from '../../paxos/membership.ts';
 import type { EngineOptions } from '../../storage/engine/open-engine.ts';
 import { StagingLock } from '../../storage/state/staged-state.ts';
@@ -86,8 +84,7 @@ export class Snapshots {
     this.#joinedIn = membership.epoch;
     this.#sender = new SnapshotSender({
       openView: (watchScan) => store.openView(watchScan),
-      expectedBytes: (to) => (this.#knows(to, FETCH_STREAMS) ? expectedBytesOf(store) : undefined),
-      digestKind: (to) => (this.#knows(to, XXH64_CHUNKS) ? 'xxh64' : 'sha256'),
+      expectedBytes: () => expectedBytesOf(store),
       watchDisk,
       clock,
       limits: limits.snapshots,
@@ -114,12 +111,6 @@ export class Snapshots {
   /** Keeps a peer's snapshot open while the peer is still downloading it. */
   keep(to: ReplicaId): void {
     this.#sender?.keep(to);
-  }
-
-  #knows(peer: ReplicaId, level: Level): boolean {
-    const membership = this.#membership;
-    if (membership === undefined || levelOf(membership) < level) return false;
-    return memberOf(membership, peer) !== undefined;
   }
 
   setMembership(membership: Membership): void {

@@ -8,7 +8,6 @@ import type { z } from 'zod';
 import { DEFAULT_READ_LEASE_MS } from '../../config/read-lease-length.ts';
 import { unreachable } from '../../runtime/assert.ts';
 import { warningFields } from '../../notices/notice.ts';
-import { reasonIn, warningsIn } from '../../notices/older-replicas.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { NEWEST_LEVEL } from '../../paxos/cluster-level.ts';
 import type {
@@ -335,7 +334,7 @@ function respond(exchange: HttpExchange, order: RequestedChange, outcome: Member
       );
     }
     case 'refused':
-      return exchange.refuse(problemOf('membership_refused', reasonIn(outcome)));
+      return exchange.refuse(problemOf('membership_refused', outcome.reasonCode));
     case 'notApplied':
       return exchange.refuse(notDone(outcome.reason));
     case 'unknown':
@@ -357,6 +356,6 @@ function jsonReport(
     ...level,
     before,
     after,
-    ...warningFields(warningsIn(rest)),
+    ...warningFields(rest.warningCodes),
   });
 }

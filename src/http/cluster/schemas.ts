@@ -109,9 +109,9 @@ const MemberReport = z.object({
   id: replicaId,
   report: z.union([REPORT.omit({ load: true }).extend({ traffic: trafficSchema }), z.null()]),
   missing: z
-    .enum(['noAnswer', 'oldVersion'])
+    .enum(['noAnswer'])
     .optional()
-    .describe('why `report` is null: the replica did not respond, or is older than 0.4.0'),
+    .describe('why `report` is null: the replica did not respond'),
 });
 
 export const reportsSchema = z
@@ -123,8 +123,8 @@ export const loadSchema = z
   .object({
     callers: z.array(CALLER_LOAD).describe('the most requests per second first'),
     missing: z
-      .array(z.object({ id: replicaId, reason: z.enum(['noAnswer', 'oldVersion']) }))
-      .describe('the replicas that are left out: they did not respond, or are older than 0.6.0'),
+      .array(z.object({ id: replicaId, reason: z.enum(['noAnswer']) }))
+      .describe('the replicas that are left out: they did not respond'),
   })
   .describe('The load by token or user, summed over the replicas.')
   .register(COMPONENTS, { id: 'Load' });

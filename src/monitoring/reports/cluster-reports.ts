@@ -4,7 +4,6 @@
  */
 import type { ReplicaApi } from '../../host/api.ts';
 import { hasCode, reasonFields } from '../../notices/notice.ts';
-import { codedFor, reasonIn, reasonsIn } from '../../notices/older-replicas.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { MemberStatus } from '../../replica/peers/peers.ts';
 import type { CallerLoad, Figures, Report } from '../../transport/messages/report-schema.ts';
@@ -23,7 +22,7 @@ export type MemberReport =
   | { readonly id: ReplicaId; readonly report: Report }
   | { readonly id: ReplicaId; readonly report: null; readonly missing: WhyMissing };
 
-type WhyMissing = 'noAnswer' | 'oldVersion';
+type WhyMissing = 'noAnswer';
 
 interface ClusterLoad {
   readonly callers: readonly CallerLoad[];
@@ -40,8 +39,6 @@ interface ClusterReportsOptions {
 
 /** How long peers' reports are cached, so that more clients do not cause more peer requests. */
 export const REUSE_MS = 1_000;
-/** Synod versions that serve no reports. Asking such a peer for one would trigger an alert. */
-const OLD_VERSION = /^0\.[1-3]\./;
 
 export class ClusterReports {
   readonly #options: ClusterReportsOptions;
@@ -69,10 +66,6 @@ export class ClusterReports {
     };
   }
 
-  forPeer(): Report {
-    return codedFor(this.#options.replica.status().level, this.own());
-  }
-
   /** All members' reports, sorted by id. Includes this replica even while it knows no members. */
   all(): Promise<readonly MemberReport[]> {
     const { clock } = this.#options;
@@ -94,27 +87,19 @@ export class ClusterReports {
   async #ask({ id, reachable, version }: MemberStatus): Promise<MemberReport> {
     const silent = { id, report: null, missing: 'noAnswer' } as const;
     if (!reachable || version === '') return silent;
-    if (OLD_VERSION.test(version)) return { id, report: null, missing: 'oldVersion' };
     const { askPeer } = this.#options.sources;
     const report = await new Promise<Report | undefined>((done) => askPeer(id, done));
-    return report === undefined ? silent : { id, report: withCodes(report) };
+    return report === undefined ? silent : { id, report };
   }
-}
-
-function withCodes(report: Report): Report {
-  const events = report.events.map((one) =>
-    one.reason === undefined ? one : { ...one, reasonCode: reasonIn(one) },
-  );
-  return { ...report, events, ...(report.reasons && reasonFields(reasonsIn(report))) };
 }
 
 /** Sums the load by caller over the replicas, and lists those that did not report theirs. */
 export function loadIn(members: readonly MemberReport[]): ClusterLoad {
   return {
     callers: foldedRows(members.flatMap(({ report }) => report?.load ?? [])),
-    missing: members
-      .filter(({ report }) => report?.load === undefined)
-      .map((one) => ({ id: one.id, reason: one.report === null ? one.missing : 'oldVersion' })),
+    missing: members.flatMap((one) =>
+      one.report === null ? { id: one.id, reason: one.missing } : [],
+    ),
   };
 }
 

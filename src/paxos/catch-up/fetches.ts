@@ -5,6 +5,7 @@
  * is a slot up to which the state is durable.) If no peer that is ahead still has the next slot,
  * this replica fetches a snapshot of the state instead. Meanwhile it neither campaigns nor leads.
  */
+import { alarm } from '../alarms.ts';
 import { accept, release } from '../acceptor-record.ts';
 import { assert } from '../../runtime/assert.ts';
 import { assertAgreed } from '../disagreement.ts';
@@ -90,8 +91,7 @@ function learnChosen(context: StepContext, from: ReplicaId, proposal: Proposal):
   if (own !== undefined && isAtLeast(own.ballot, proposal.ballot)) {
     const isSame = isSameCommand(own.command, proposal.command);
     if (!isSame && from !== context.core.election.leader) {
-      const reason = `has another history at slot ${proposal.slot}; was a disk reset to an old copy?`;
-      context.effects.push({ type: 'alarm', from, reason });
+      context.effects.push(alarm(from, 'other_history', { slot: proposal.slot }));
       return;
     }
     assertAgreed(isSame, proposal.slot, 'I1: one command is chosen for a slot');

@@ -4,6 +4,7 @@
  * The timers only serve progress: Paxos is safe with any number of leaders. But safety needs
  * `stepDown`, with which a leader gives way to a higher ballot (P1a, preemption.ts).
  */
+import { alarm } from '../alarms.ts';
 import { type Ballot, isAtLeast, isSame, type ReplicaId } from '../ballot.ts';
 import { type CoreState, isNoopChosen, type Leader } from '../core-state.ts';
 import { votersOf } from '../membership.ts';
@@ -177,11 +178,7 @@ const MAX_ROUND_JUMP = 2 ** 32;
 /** Whether a ballot's round is implausibly high. If so, also raises an alarm. */
 export function isRoundTooHigh(context: StepContext, from: ReplicaId, ballot: Ballot): boolean {
   if (ballot.round - context.core.election.highestRound <= MAX_ROUND_JUMP) return false;
-  context.effects.push({
-    type: 'alarm',
-    from,
-    reason: `ballot round ${ballot.round} is too far ahead`,
-  });
+  context.effects.push(alarm(from, 'ballot_too_high', { round: ballot.round }));
   return true;
 }
 

@@ -2,6 +2,7 @@
  * What a stop, the command that ends an epoch (epochs.ts), means for each role. Nothing above it is
  * proposed or delivered (I20), and no read is confirmed while it is open (I15).
  */
+import { alarm } from '../alarms.ts';
 import { assert } from '../../runtime/assert.ts';
 import { type Ballot, isAtLeast, type ReplicaId } from '../ballot.ts';
 import type { Command, Proposal, Slot } from '../command.ts';
@@ -38,7 +39,7 @@ export function violatesEpoch(
       ? 'a slot of an earlier epoch'
       : command.type === 'stop' && successorProblem(core.membership, command.membership);
   if (typeof problem !== 'string') return false;
-  effects.push({ type: 'alarm', from, reason: `sent an invalid accept: ${problem}` });
+  effects.push(alarm(from, 'invalid_accept', { detail: problem }));
   return true;
 }
 

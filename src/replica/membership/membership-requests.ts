@@ -5,7 +5,6 @@
  * cluster without a reachable quorum of voters. Then it ends the epoch.
  */
 import { isNotice, type Notice, notice, refusal, warningFields } from '../../notices/notice.ts';
-import { warningsIn } from '../../notices/older-replicas.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { leaderOf } from '../../paxos/core-state.ts';
 import { answersLeader } from '../../paxos/leadership/election.ts';
@@ -174,7 +173,7 @@ export class MembershipRequests {
     if (isNotice(next)) return done(refusal(next));
     const checked = this.#leaseProblem(order) ?? this.#check(order, next, result);
     if (isNotice(checked)) return done(refusal(checked));
-    const warnings = [...(missing === undefined ? [] : [missing]), ...warningsIn(checked)];
+    const warnings = [...(missing === undefined ? [] : [missing]), ...checked.warningCodes];
     const report = { ...checked, ...warningFields(warnings) };
     if (result.silent === undefined && needsRollCall(core.membership, next)) {
       return this.#callRoll({ role: core.role, deadlineAtMs }, order, next, done, (silent) => {

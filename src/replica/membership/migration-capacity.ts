@@ -6,7 +6,6 @@
  * could not load a migrated peer's snapshot, and would never catch up, so the change is refused.
  */
 import { isNotice, type Notice, notice, refusal, warningFields } from '../../notices/notice.ts';
-import { warningsIn } from '../../notices/older-replicas.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { STATE_ENGINE } from '../../levels/gates.ts';
 import { levelOf } from '../../paxos/cluster-level.ts';
@@ -59,7 +58,7 @@ export function startIfRoom(
       const { report } = outcome;
       done({
         ...outcome,
-        report: { ...report, ...warningFields([...warningsIn(report), ...warnings]) },
+        report: { ...report, ...warningFields([...report.warningCodes, ...warnings]) },
       });
     });
   };

@@ -334,7 +334,7 @@ export class DataDirectory {
   /** Durably marks this replica as suspect. Keeps the first reason. Throws if the disk fails. */
   storeSuspicion(reason: Notice): void {
     if (this.#suspicion !== undefined) return;
-    writeDurableFile(join(this.path, 'suspect.json'), suspicionText(reason, this.#level));
+    writeDurableFile(join(this.path, 'suspect.json'), suspicionText(reason));
     this.#suspicion = reason;
   }
 

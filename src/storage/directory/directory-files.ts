@@ -15,7 +15,6 @@ import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { NOTICE } from '../../notices/notice-schema.ts';
 import { because, type Notice, notice } from '../../notices/notice.ts';
-import { codedFor, reasonIn } from '../../notices/older-replicas.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { FIRST_LEVEL, type Level, levelOf, NEWEST_LEVEL } from '../../paxos/cluster-level.ts';
 import type { Slot } from '../../paxos/command.ts';
@@ -109,14 +108,15 @@ export function parseGenesis(path: string, text: string): Membership {
   return unwrap(path, text, membershipSchema);
 }
 
-export function suspicionText(reason: Notice, level: Level): string {
-  return wrap(codedFor(level, because(reason)));
+export function suspicionText(reason: Notice): string {
+  return wrap(because(reason));
 }
 
 /** Parses the reason from `suspect.json`. A damaged file still marks the replica as suspect. */
 export function parseSuspicion(path: string, text: string): Notice {
   try {
-    return reasonIn(unwrap(path, text, suspicionSchema));
+    const { reason, reasonCode } = unwrap(path, text, suspicionSchema);
+    return reasonCode ?? notice('other', { detail: reason });
   } catch (error) {
     if (error instanceof StorageError) return notice('cause_unreadable', { file: path });
     throw error;

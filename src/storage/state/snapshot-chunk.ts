@@ -10,10 +10,6 @@ import { asBuffer, UINT32_BYTES } from '../database/bytes.ts';
 import type { Entry } from '../database/database.ts';
 import { xxh64 } from '../xxh64.ts';
 
-const XXH64_DIGITS = 16;
-
-export type DigestKind = 'sha256' | 'xxh64';
-
 export interface SnapshotTotals {
   readonly records: number;
   /** Total size of keys and values. */
@@ -39,14 +35,17 @@ export function firstDigest(id: string, slot: Slot): string {
   return hash('sha256', `synod snapshot ${id} at slot ${slot}`, 'hex');
 }
 
-export function nextDigest(previous: string, records: Uint8Array, kind: DigestKind): string {
-  if (kind === 'xxh64') return xxh64Hex(Buffer.from(previous + xxh64Hex(records), 'hex'));
-  return createHash('sha256').update(previous, 'hex').update(records).digest('hex');
+export function nextDigest(previous: string, records: Uint8Array): string {
+  return xxh64Hex(Buffer.from(previous + xxh64Hex(records), 'hex'));
 }
 
-/** A receiver may have missed a change of level, so it goes by the digest's length. */
-export function kindOf(digest: string): DigestKind {
-  return digest.length === XXH64_DIGITS ? 'xxh64' : 'sha256';
+/**
+ * Version 0.8.0 sends SHA-256 digests to a replica that it has removed. If the log is trimmed, that
+ * snapshot is how the replica learns of its removal.
+ */
+export function isNextChunk(previous: string, { digest, records }: SnapshotChunk): boolean {
+  if (digest === nextDigest(previous, records)) return true;
+  return digest === createHash('sha256').update(previous, 'hex').update(records).digest('hex');
 }
 
 function xxh64Hex(bytes: Uint8Array): string {

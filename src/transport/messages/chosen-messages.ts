@@ -4,7 +4,7 @@ import { z } from 'zod';
 import type { Allocate } from '../../runtime/scratch.ts';
 import { MAX_PROPOSALS } from '../limits.ts';
 import type { ChosenResponse, ChosenRequest } from '../network.ts';
-import { CHOSEN_PATH, CHOSEN_STREAM_PATH } from '../routes.ts';
+import { CHOSEN_STREAM_PATH } from '../routes.ts';
 import { refuse } from './json-checks.ts';
 import { lineageField, parseLineage } from './lineage-json.ts';
 import { asciiOf, lengthOf } from './message-encoder.ts';
@@ -78,14 +78,13 @@ export function parseChosen(value: unknown, nonce: string, from: number): Chosen
 }
 
 export const CHOSEN: RequestKind<ChosenRequest, ChosenResponse> = {
-  path: CHOSEN_PATH,
+  path: CHOSEN_STREAM_PATH,
   type: TYPE,
   encodeRequest: encodeFetch,
   parseRequest: requestParser(TYPE, REQUEST),
   encodeResponse: encodeChosen,
   parseResponse: (value, nonce, { from }) => parseChosen(value, nonce, from),
   stream: {
-    path: CHOSEN_STREAM_PATH,
     next(request, response) {
       if (response.type === 'trimmed' || response.proposals.length === 0) return undefined;
       const from = request.from + response.proposals.length;

@@ -58,12 +58,12 @@ const REPORT = z.strictObject({
   before: QUORUM_REPORT,
   after: QUORUM_REPORT,
   warnings: listOf(REASON, MAX_WARNINGS),
-  warningCodes: listOf(NOTICE, MAX_WARNINGS).exactOptional(),
+  warningCodes: listOf(NOTICE, MAX_WARNINGS),
 });
 const OUTCOME = z.discriminatedUnion('type', [
   variant('planned', { report: REPORT }),
   variant('changed', { report: REPORT }),
-  variant('refused', { reason: REASON, reasonCode: NOTICE.exactOptional() }),
+  variant('refused', { reason: REASON, reasonCode: NOTICE }),
   variant('notApplied', { reason: z.enum(MEMBERSHIP_NOT_DONE) }),
   variant('unknown', { reason: z.enum(['deadline', 'steppedDown']) }),
 ]);

@@ -1,5 +1,6 @@
 /** The zod schemas of all messages on a stream, except the five that message-decoder.ts checks. */
 import { z } from 'zod';
+import { NOTICE } from '../../notices/notice-schema.ts';
 import { compareBallots } from '../../paxos/ballot.ts';
 import { MAX_MEMBERS } from '../../paxos/membership.ts';
 import type { PromiseMessage } from '../../paxos/messages.ts';
@@ -94,7 +95,11 @@ export const MESSAGE = z.discriminatedUnion('type', [
   variant('introduce', { incarnation: HEX_128, to: HEX_128.exactOptional() }),
   variant('genesis', { membership: MEMBERSHIP_RECORD }),
   variant('genesisStored', { clusterId: HEX_128 }),
-  variant('genesisRefused', { clusterId: HEX_128, reason: REASON }),
+  variant('genesisRefused', {
+    clusterId: HEX_128,
+    reason: REASON,
+    reasonCode: NOTICE.exactOptional(),
+  }),
 ]);
 
 /** Checks a promise: slots strictly ascend, and no accepted ballot exceeds the promised one. */

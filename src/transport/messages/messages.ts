@@ -19,6 +19,7 @@
  */
 import type { CommandAnswer } from '../../kv/answer.ts';
 import type { CommandId } from '../../kv/command-id.ts';
+import type { Notice } from '../../notices/notice.ts';
 import type { Ballot } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { Epoch, Incarnation, Membership } from '../../paxos/membership.ts';
@@ -100,6 +101,8 @@ export interface GenesisRefused {
   readonly type: 'genesisRefused';
   readonly clusterId: string;
   readonly reason: string;
+  /** Sent in reply to `introduce`, from `REFUSAL_CODES` on. */
+  readonly reasonCode?: Notice;
 }
 
 export type BootstrapMessage = Introduce | Genesis | GenesisStored | GenesisRefused;

@@ -29,7 +29,7 @@ export const MEMBER_ETCD_URLS = listOf(
 export interface EtcdUrl {
   /** The member's etcd URL, or `null` if it has no etcd port. */
   readonly url: string | null;
-  /** What the member knows of its peers. Versions before cluster level 6 refuse this field. */
+  /** What the member knows of its peers. */
   readonly others?: readonly MemberEtcdUrl[] | undefined;
 }
 
@@ -61,7 +61,7 @@ export const PROBE = question<Probed>(
   }).transform(withoutType),
 );
 
-/** Asks a member for its etcd URL. Versions before cluster level 3 lack this route. */
+/** Asks a member for its etcd URL. */
 export const ETCD_URL = question<EtcdUrl>(
   ETCD_URL_PATH,
   'etcdUrl',
@@ -82,7 +82,7 @@ export const MIGRATION_CAPACITY = question<MigrationCapacity>(
   ),
 );
 
-/** Asks a member for its statistics, traffic and events. Versions before 0.4.0 lack this route. */
+/** Asks a member for its statistics, traffic and events. */
 export const OWN_REPORT = question<Report>(
   REPORT_PATH,
   'report',

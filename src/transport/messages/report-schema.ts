@@ -83,8 +83,7 @@ export const REPORT = FIGURES.extend({
   reasonCodes: REASON_CODES,
   catchingUp: z.boolean().optional().describe('present while it lags too much to be ready'),
   transfers: z.array(TRANSFER).optional().describe('snapshots that it sends or receives, if any'),
-  /** Absent before version 0.6.0. */
-  load: z.array(CALLER_LOAD).optional(),
+  load: z.array(CALLER_LOAD),
 });
 
 export type LoadCounts = z.infer<typeof LOAD_COUNTS>;

@@ -1,4 +1,4 @@
-/** Common interface of peer requests that send one frame and receive one frame in response. */
+/** Common interface of peer requests. Each is one frame, and so is each response. */
 import type { Buffer } from 'node:buffer';
 import type { z } from 'zod';
 import type { Allocate } from '../../runtime/scratch.ts';
@@ -22,9 +22,8 @@ export interface RequestKind<Request, Response> {
     allocate?: Allocate,
   ): string | Buffer;
   parseResponse(value: unknown, nonce: string, request: Request): Response;
-  /** Present if the responses can be streamed (fetch-stream.ts). */
+  /** Present if the responses are streamed (fetch-stream.ts). */
   readonly stream?: {
-    readonly path: string;
     /** Set if the bytes of a response are valid only until the next one is asked for. */
     readonly reusesMemory?: true;
     /** The request that follows this response; `undefined` if the response is the last. */

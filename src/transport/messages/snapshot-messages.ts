@@ -7,7 +7,7 @@ import { oneAtATime } from '../../runtime/scratch.ts';
 import { lastKeyOf } from '../../storage/state/snapshot-chunk.ts';
 import { MAX_SNAPSHOT_BYTES, MAX_SNAPSHOT_KEY_BYTES } from '../limits.ts';
 import type { SnapshotResponse, SnapshotRequest } from '../network.ts';
-import { SNAPSHOT_PATH, SNAPSHOT_STREAM_PATH } from '../routes.ts';
+import { SNAPSHOT_STREAM_PATH } from '../routes.ts';
 import { base64, refuse } from './json-checks.ts';
 import { asciiOf } from './message-encoder.ts';
 import { type RequestKind, requestParser, responseParser } from './request-kind.ts';
@@ -55,7 +55,7 @@ const parseResponse = responseParser(
 );
 
 export const SNAPSHOT: RequestKind<SnapshotRequest, SnapshotResponse> = {
-  path: SNAPSHOT_PATH,
+  path: SNAPSHOT_STREAM_PATH,
   type: TYPE,
   encodeRequest: (nonce, { epoch, above, id, index, after, maxBytes }) =>
     JSON.stringify({ type: TYPE, nonce, epoch, above, id, index, after: base64(after), maxBytes }),
@@ -78,7 +78,6 @@ export const SNAPSHOT: RequestKind<SnapshotRequest, SnapshotResponse> = {
     return { ...response, index, totals: response.totals };
   },
   stream: {
-    path: SNAPSHOT_STREAM_PATH,
     reusesMemory: true,
     next(request, response) {
       if (response.type !== 'snapshotChunk' || response.totals !== undefined) return undefined;

@@ -8,7 +8,7 @@ const ANSWER = `${frame(2, 1, 'answer')}\n`;
 const PATHS = Object.values(routes).filter((path) =>
   /^\/paxos\/(?!.*(stream|heartbeats)$)/.test(path),
 );
-const CHOSEN = '/paxos/v1/chosen';
+const CHOSEN = '/paxos/v1/probe';
 
 afterEach(closeAll);
 

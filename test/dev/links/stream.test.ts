@@ -68,17 +68,17 @@ it('passes other methods and paths unchanged', async () => {
   const { replica, port } = await openSetting();
   replica.onRequest = ({ request, response }) =>
     void response.end(`${request.method} ${request.url}`);
-  const peer = new FakePeer(port, '/paxos/v1/chosen?all', 'GET');
+  const peer = new FakePeer(port, '/paxos/v1/probe?all', 'GET');
   peer.outgoing.end();
   await soon(() => peer.isAnswerWhole);
-  expect(peer.text).toBe('GET /paxos/v1/chosen?all');
+  expect(peer.text).toBe('GET /paxos/v1/probe?all');
 });
 
 it('closes the connection if no replica listens', async () => {
   const { replica, port } = await openSetting();
   await replica.close();
   const stream = FakePeer.stream(port, 1, 2);
-  const exchange = FakePeer.ask(port, '/paxos/v1/chosen', frame(1, 2, 'fetchChosen'));
+  const exchange = FakePeer.ask(port, '/paxos/v1/probe', frame(1, 2, 'fetchChosen'));
   await soon(() => stream.isClosed && exchange.isClosed);
   expect([stream.answer, exchange.answer]).toEqual([undefined, undefined]);
 });

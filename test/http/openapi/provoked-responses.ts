@@ -46,7 +46,13 @@ const QUORUM = {
   reachable: [1, 2, 3],
   tolerates: 1,
 };
-const REPORT: ChangeReport = { epoch: 2, before: QUORUM, after: QUORUM, warnings: [] };
+const REPORT: ChangeReport = {
+  epoch: 2,
+  before: QUORUM,
+  after: QUORUM,
+  warnings: [],
+  warningCodes: [],
+};
 
 /** For the second page of the example. */
 const HISTORY_CURSOR = formatCursor(

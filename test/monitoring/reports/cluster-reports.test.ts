@@ -18,7 +18,7 @@ async function reportsWith(third: Partial<MemberStatus>, own: Partial<ReplicaSta
   const members = status.members.map((one) => ({
     ...one,
     reachable: true,
-    version: '0.4.0',
+    version: '0.8.0',
     ...(one.id === 3 && third),
   }));
   const asked: number[] = [];
@@ -32,31 +32,24 @@ async function reportsWith(third: Partial<MemberStatus>, own: Partial<ReplicaSta
       ...NO_SOURCES,
       askPeer(peer, done) {
         asked.push(peer);
-        done(peer === 2 ? undefined : reports.forPeer());
+        done(peer === 2 ? undefined : reports.own());
       },
     },
   });
   return { asked, reports, time };
 }
 
-test('the load names the replicas that are silent or too old to count it', async () => {
+test('the load names the replicas that are silent', async () => {
   const { reports } = await reportsWith({});
-  const { load: _, ...report } = reports.own();
-  expect(loadIn([...(await reports.all()), { id: 4, report }]).missing).toEqual([
-    { id: 2, reason: 'noAnswer' },
-    { id: 4, reason: 'oldVersion' },
-  ]);
+  expect(loadIn(await reports.all()).missing).toEqual([{ id: 2, reason: 'noAnswer' }]);
 });
 
-test.each([
-  [{ reachable: false }, 'noAnswer'],
-  [{ version: '0.3.0' }, 'oldVersion'],
-])('does not ask a member with %o', async (third, missing) => {
-  const { asked, reports } = await reportsWith(third);
+test('does not ask a member that is unreachable', async () => {
+  const { asked, reports } = await reportsWith({ reachable: false });
   expect(await reports.all()).toMatchObject([
     { id: 1, report: { uptimeMs: 0 } },
     { id: 2, report: null, missing: 'noAnswer' },
-    { id: 3, report: null, missing },
+    { id: 3, report: null, missing: 'noAnswer' },
   ]);
   expect(asked).toEqual([2]);
 });
@@ -72,13 +65,10 @@ test('many clients cost the peers one question a second', async () => {
   expect(asked).toEqual([2, 3, 2, 3]);
 });
 
-test.each([
-  [6, ['no_leader', 'other']],
-  [7, ['no_leader', 'stopped']],
-])('at level %i, the reasons of a peer have the codes %j', async (level, codes) => {
+test('the reasons of a peer have their codes', async () => {
   const reasons = reasonFields([notice('no_leader'), notice('stopped')]);
-  const { reports } = await reportsWith({}, { level, ...reasons });
+  const { reports } = await reportsWith({}, reasons);
   const [own, , peer] = await reports.all();
   expect(own?.report).toMatchObject(reasons);
-  expect(peer?.report?.reasonCodes?.map(({ code }) => code)).toEqual(codes);
+  expect(peer?.report).toMatchObject(reasons);
 });

@@ -91,7 +91,7 @@ const report = fields<ChangeReport>({
   before: voters,
   after: voters,
   warnings: few(text),
-  warningCodes: optional(few(notice)),
+  warningCodes: few(notice),
 });
 
 export const membership = fc.tuple(
@@ -114,7 +114,7 @@ export const membership = fc.tuple(
   variants<MembershipOutcome>({
     planned: { report },
     changed: { report },
-    refused: { reason: text, reasonCode: optional(notice) },
+    refused: { reason: text, reasonCode: notice },
     notApplied: { reason: fc.constantFrom(...MEMBERSHIP_NOT_DONE) },
     // `leaderLost` stands for a response that never came.
     unknown: { reason: fc.constantFrom('deadline', 'steppedDown') },

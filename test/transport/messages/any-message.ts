@@ -1,5 +1,6 @@
 /** Generates every message of a stream, and every header of a frame. */
 import * as fc from 'fast-check';
+import { notice } from '../../../src/notices/notice.ts';
 import { isHigher } from '../../../src/paxos/ballot.ts';
 import type { Proposal } from '../../../src/paxos/command.ts';
 import { MAX_MEMBERS } from '../../../src/paxos/membership.ts';
@@ -163,5 +164,9 @@ export const other = variants<
   introduce: { incarnation: hex128, to: optional(hex128) },
   genesis: { membership: any.membership },
   genesisStored: { clusterId: hex128 },
-  genesisRefused: { clusterId: hex128, reason: any.text },
+  genesisRefused: {
+    clusterId: hex128,
+    reason: any.text,
+    reasonCode: optional(fc.constant(notice('stranger', { replica: 4 }))),
+  },
 });

@@ -191,7 +191,7 @@ export const COMPACTION: readonly Mutant[] = [
     mutations: [
       {
         file: 'storage/state/snapshot-staging.ts',
-        find: 'index !== chunks || nextDigest(before, records, kindOf(digest)) !== digest',
+        find: 'chunk.index !== chunks || !isNextChunk(before, chunk)',
         replace: 'false',
       },
       {

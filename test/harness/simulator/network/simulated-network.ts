@@ -180,7 +180,7 @@ export class SimulatedNetwork {
       fetchSnapshot: (to, request, done, onProgress) => {
         lent?.fill(0xa5);
         // Nothing is read ahead here, but some chunks share a flush as if it were.
-        const hasNext = directory.knowsFetchStreams(to) && request.index % 4 > 1;
+        const hasNext = request.index % 4 > 1;
         const arrived = (answer: SnapshotResponse | undefined): void =>
           done(lend(this.link(to, from).chunkOf(answer)), hasNext);
         this.#ask(from, to, { ...snapshotChunkRequest(request, arrived), onProgress }, directory);

@@ -8,7 +8,7 @@ import type { LinkMessage } from '../../../../src/dev/links/link.ts';
 import { majorities } from '../../../../src/paxos/membership.ts';
 import { type Envelope, macKey, signFrame } from '../../../../src/transport/signed-frame.ts';
 import { encodeFetch } from '../../../../src/transport/messages/chosen-messages.ts';
-import { CHOSEN_PATH } from '../../../../src/transport/routes.ts';
+import { CHOSEN_STREAM_PATH } from '../../../../src/transport/routes.ts';
 import type { Fault, FaultContext } from '../fault.ts';
 import {
   type Changes,
@@ -124,7 +124,7 @@ async function pull(
     const { body: _said, ...header }: Envelope = { ...heard, ...changes };
     const line = signFrame(key, header, Buffer.from(body));
     const replica = context.cluster.replica(heard.to);
-    const status = await statusOfResponse(replica, posted(CHOSEN_PATH, line));
+    const status = await statusOfResponse(replica, posted(CHOSEN_STREAM_PATH, line));
     const finding =
       status === FORBIDDEN ? undefined : `${text}: status ${status} instead of ${FORBIDDEN}`;
     if (!context.isOver()) expectAlone(context, 'a foreign request is refused with 403', finding);
