@@ -374,7 +374,7 @@ groups:
           runbook: docs/guide/operations.md#change-the-secret
 
       - alert: SynodUpgradeUnfinished
-        expr: max by (job) (synod_warning{code=~"upgrade_ready|upgrade_blocked|state_migration"})
+        expr: max by (job) (synod_warning{code=~"upgrade_ready|upgrade_blocked"})
         for: 1d
         labels: { severity: warning }
         annotations:

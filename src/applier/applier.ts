@@ -121,7 +121,6 @@ export class Applier {
   #isHeld = false;
   /** Stops the hung-disk timer that runs while applying waits for a flush. */
   #unwatch: (() => void) | undefined;
-  #pendingBytes = 0;
   #access: AccessState;
   readonly #quotas: QuotaTable;
 
@@ -202,14 +201,11 @@ export class Applier {
    */
   #mustWait(): boolean {
     const { limits, store, watchDisk } = this.#options;
-    const { pendingBytes } = store;
-    const isFull = this.#isHeld || pendingBytes >= limits.unflushedBytes;
-    // Reset the hung-disk timer on any progress: a storage migration flushes only gradually.
-    if (!isFull || pendingBytes < this.#pendingBytes) {
+    const isFull = this.#isHeld || store.pendingBytes >= limits.unflushedBytes;
+    if (!isFull) {
       this.#unwatch?.();
       this.#unwatch = undefined;
     }
-    this.#pendingBytes = pendingBytes;
     if (isFull && this.#chosen.length > 0) this.#unwatch ??= watchDisk();
     return isFull;
   }

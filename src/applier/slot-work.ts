@@ -18,8 +18,8 @@ import type { RevisionWrites, State } from '../storage/state/state.ts';
 
 export type StoreBeforeSlot = Pick<
   State,
-  'revision' | 'waiting' | 'timers' | 'itemToReplace' | 'isInMemory' | 'index'
->;
+  'revision' | 'waiting' | 'timers' | 'itemToReplace' | 'isInMemory'
+> & { readonly index: Pick<State['index'], 'count'> };
 
 export class SlotWork {
   readonly timeMs: number;
@@ -71,11 +71,11 @@ export class SlotWork {
 
   minKeysIn({ end = END_OF_KEYS, start }: KeyRange): number {
     if (!this.tombstones.isEmpty) return 0;
-    return (this.#store.index?.count(start, end) ?? 0) - this.changes.size;
+    return this.#store.index.count(start, end) - this.changes.size;
   }
 
   maxKeysIn({ end, start }: KeyRange): number {
-    return (this.#store.index?.count(start, end) ?? Infinity) + this.changes.size;
+    return this.#store.index.count(start, end) + this.changes.size;
   }
 
   /** Creates a new revision from these writes, unless there are none. */

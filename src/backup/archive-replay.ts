@@ -12,7 +12,7 @@ import { fillState, flushState } from '../storage/directory/new-state.ts';
 import { flawsOf, repairState } from '../storage/directory/state-repair.ts';
 import type { Engine } from '../storage/engine/engine.ts';
 import type { LogFile, LogHead } from '../storage/log/log-file.ts';
-import { backupOf, type ByteStream } from '../storage/state/backup-streams.ts';
+import { backupOf, type ByteStream } from '../recovery/backup-streams.ts';
 import type { Database } from '../storage/database/database.ts';
 import { areOtherRuns, runAt } from '../storage/state/lineage.ts';
 import { missingText, otherHistoryText, unknownEndText } from './archive-check.ts';

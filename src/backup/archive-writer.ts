@@ -12,7 +12,7 @@ import {
   type ByteStream,
   checkWhileStoring,
   type OpenedBackup,
-} from '../storage/state/backup-streams.ts';
+} from '../recovery/backup-streams.ts';
 import { areOtherRuns, runAt } from '../storage/state/lineage.ts';
 import { claimArchive } from './archive-manifest.ts';
 import { isComplete, type Label, momentText, type Position } from './archive-names.ts';

@@ -7,10 +7,10 @@
 import { z } from 'zod';
 import type { Slot } from '../paxos/command.ts';
 import { NewerFormatError, StorageError } from '../storage/database/storage-error.ts';
-import { inputStream } from '../storage/directory/input-stream.ts';
+import { inputStream } from '../recovery/input-stream.ts';
 import { decodeLogFile, type LogFile } from '../storage/log/log-file.ts';
 import { parseJson } from '../storage/state/backup-file.ts';
-import { type ByteStream, type OpenedBackup, withBackup } from '../storage/state/backup-streams.ts';
+import { type ByteStream, type OpenedBackup, withBackup } from '../recovery/backup-streams.ts';
 import { type Label, nameOf, padded, type Piece, pieceOf, type Position } from './archive-names.ts';
 import { BackupError } from './backup-error.ts';
 import { decrypted, type Identity } from './encryption.ts';

@@ -1,7 +1,7 @@
 /** Takes single backups into a folder at an interval, and deletes the oldest. */
 import { assert } from '../runtime/assert.ts';
 import { NewerFormatError } from '../storage/database/storage-error.ts';
-import { type ByteStream, checkBackup, peekHead } from '../storage/state/backup-streams.ts';
+import { type ByteStream, checkBackup, peekHead } from '../recovery/backup-streams.ts';
 import type { Machine } from './machine.ts';
 import type { Reporter } from './reporter.ts';
 import {

@@ -6,7 +6,7 @@ import { BACKUP_DESTINATIONS, BACKUP_RECORD } from '../levels/gates.ts';
 import type { Slot } from '../paxos/command.ts';
 import { asBuffer } from '../storage/database/bytes.ts';
 import { type DecodedLog, decodeLogFile, type LogHead } from '../storage/log/log-file.ts';
-import type { ByteStream } from '../storage/state/backup-streams.ts';
+import type { ByteStream } from '../recovery/backup-streams.ts';
 import { BackupError } from './backup-error.ts';
 import { collect } from './stores/object-store.ts';
 

@@ -3,8 +3,8 @@ import type { Decrypter } from 'age-encryption';
 import { messageOf } from '../runtime/errors.ts';
 import { asBuffer } from '../storage/database/bytes.ts';
 import { StorageError } from '../storage/database/storage-error.ts';
-import { peek } from '../storage/directory/input-stream.ts';
-import type { ByteStream } from '../storage/state/backup-streams.ts';
+import { peek } from '../recovery/input-stream.ts';
+import type { ByteStream } from '../recovery/backup-streams.ts';
 import { EncryptionError } from './encryption-error.ts';
 
 type Bytes = AsyncIterable<Buffer> | Iterable<Buffer>;

@@ -3,9 +3,9 @@
  * them, because a clock may be wrong. Names from before version 0.6.0 have only the time.
  */
 import { StorageError } from '../storage/database/storage-error.ts';
-import { inputStream } from '../storage/directory/input-stream.ts';
+import { inputStream } from '../recovery/input-stream.ts';
 import type { BackupHead } from '../storage/state/backup-file.ts';
-import { type ByteStream, withBackup } from '../storage/state/backup-streams.ts';
+import { type ByteStream, withBackup } from '../recovery/backup-streams.ts';
 import { EncryptionError } from './encryption-error.ts';
 import { decrypted, type Identity } from './encryption.ts';
 import { collect, type ObjectStore, StoreError } from './stores/object-store.ts';

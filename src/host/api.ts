@@ -61,15 +61,12 @@ export type StoreReader = Pick<
   | 'changes'
   | 'keyHistory'
   | 'authors'
-  | 'reclaimer'
-  | 'index'
-  | 'timeline'
   | 'waiting'
   | 'timers'
   | 'appliedUpTo'
   | 'hash'
 > &
-  Partial<Pick<State, 'lineage'>>;
+  Partial<Pick<State, 'lineage' | 'reclaimer' | 'index' | 'timeline'>>;
 
 /** Progress of a snapshot transfer between two replicas. */
 export interface SnapshotTransfer {

@@ -21,9 +21,10 @@ import { caught, StorageError } from '../storage/database/storage-error.ts';
 import { compareLineages, type Lineage } from '../storage/state/lineage.ts';
 import type { StateMeta } from '../storage/state/state-meta.ts';
 import { DamagedStorage } from '../repair/damaged-storage.ts';
-import { drawHex, type HostOptions } from './host-options.ts';
+import { drawHex, type HostOptions, type StorageOpened } from './host-options.ts';
 import { runOrFail } from '../runtime/errors.ts';
 import { missingState } from '../repair/missing-state.ts';
+import { OldDirectory } from '../upgrade/old-directory.ts';
 import { ReplicaRun } from './replica-run.ts';
 import { startScrub } from '../repair/scrub.ts';
 import { Snapshots, type SnapshotsOptions } from './snapshots/snapshots.ts';
@@ -36,6 +37,7 @@ export interface LifecycleOptions extends HostOptions {
 
 export class Lifecycle {
   readonly snapshots: Snapshots;
+  readonly oldDirectory: OldDirectory;
   readonly #options: LifecycleOptions;
   readonly #onApplied: (system: readonly Key[] | undefined) => void;
   readonly #run: ReplicaRun;
@@ -60,6 +62,7 @@ export class Lifecycle {
       onSent: (to, slot) => this.#run.replica?.trimmer.hold(to, slot, options.clock.nowMs()),
       onComplete: (meta) => this.#install(meta),
     });
+    this.oldDirectory = new OldDirectory(options);
     this.#run = new ReplicaRun(options, this.snapshots);
     this.#damage = new DamagedStorage({
       ...options,
@@ -96,7 +99,7 @@ export class Lifecycle {
 
   /** Why the replica is not running, as a message for the operator. */
   get waitsFor(): Notice {
-    return this.#run.waitsFor;
+    return this.oldDirectory.waitsFor ?? this.#run.waitsFor;
   }
 
   /**
@@ -105,19 +108,24 @@ export class Lifecycle {
   close(): void {
     this.#run.close();
     this.#damage.close();
+    this.oldDirectory.close();
   }
 
   /** Opens the log and state, and starts a replica. `genesis` is the founding membership. */
   begin(genesis: Membership): void {
-    const { onFatal, openStorage } = this.#options;
+    const { directory, onFatal, openStorage } = this.#options;
     this.#run.cancelDeferred();
     this.#leftBehind = undefined;
-    openStorage(genesis, (error, storage, state) => {
+    const opened: StorageOpened = (error, storage, state) => {
       // Ignore open errors during shutdown, which causes them. The next start detects real damage.
       if (this.#run.isClosed) return;
       if (error !== undefined) runOrFail(this.#options, () => this.#damage.repair(error, state));
       else if (storage === undefined) onFatal(new Error('the storage did not open'));
       else runOrFail(this.#options, () => this.#noteBase(genesis, storage));
+    };
+    this.oldDirectory.prepare(directory.latest ?? genesis, (error) => {
+      if (error === undefined) openStorage(genesis, opened);
+      else opened(error);
     });
   }
 

@@ -1,12 +1,5 @@
 /** The status that a replica reports about itself, before and after it has a membership. */
-import {
-  hasCode,
-  type Notice,
-  notice,
-  reasonFields,
-  warningFields,
-  withNote,
-} from '../notices/notice.ts';
+import { hasCode, type Notice, notice, reasonFields, warningFields } from '../notices/notice.ts';
 import { type ReplicaId, ZERO_BALLOT } from '../paxos/ballot.ts';
 import { isFetchingSnapshot } from '../paxos/catch-up/fetches.ts';
 import { type Level, levelOf, NEWEST_LEVEL } from '../paxos/cluster-level.ts';
@@ -49,7 +42,7 @@ export function runningStatus(
     memoryWarning(replica.health.memoryPressure.level),
     responseMemoryWarning(replica.health.memoryPressure.responseLevel),
     replica.repair.divergence.warning,
-    upgradeWarning(replica),
+    replica.isInOldEpoch ? undefined : levelWarning(levelOf(core.membership), peers.members(core)),
   ];
   return {
     replicaId: core.self,
@@ -72,15 +65,6 @@ export function runningStatus(
   };
 }
 
-/** Warns until an upgrade has raised the cluster level and migrated this replica's state. */
-function upgradeWarning({ core, peers, store }: Replica): Notice | undefined {
-  const ofLevel = levelWarning(levelOf(core.membership), peers.members(core));
-  const detail = store.migration?.report;
-  if (detail === undefined) return ofLevel;
-  const migration = notice('state_migration', { detail });
-  return ofLevel === undefined ? migration : withNote(ofLevel, migration);
-}
-
 /** Warns if the cluster level is below the newest one that this version supports. */
 export function levelWarning(level: Level, members: readonly MemberStatus[]): Notice | undefined {
   if (level >= NEWEST_LEVEL) return undefined;
@@ -98,6 +82,8 @@ function reasonsOf(
   const { core, suspicion } = replica;
   const reasons: Notice[] = [];
   if (!core.isNamed) reasons.push(notice('removed', { epoch: core.membership.epoch }));
+  if (replica.isInOldEpoch)
+    reasons.push(notice('raising_level', { level: levelOf(core.membership) }));
   if (suspicion !== undefined) reasons.push(notice('suspect', { cause: suspicion }));
   if (replica.repair.divergence.isInDoubt(host.leader)) reasons.push(notice('in_doubt'));
   if (host.isClosed) reasons.push(notice('closing'));
@@ -142,7 +128,7 @@ export function roleStatusOf(status: ReplicaStatus): RoleStatus {
 
 export function startingStatus(
   replicaId: ReplicaId,
-  genesis: Membership | undefined,
+  latest: Membership | undefined,
   reason: Notice,
   { transfers, warningCodes }: Pick<ReplicaStatus, 'transfers' | 'warningCodes'>,
 ): ReplicaStatus {
@@ -153,9 +139,9 @@ export function startingStatus(
     ...warningFields(warningCodes),
     role: 'starting',
     ballot: ZERO_BALLOT,
-    epoch: genesis?.epoch ?? 0,
-    level: genesis === undefined ? NEWEST_LEVEL : levelOf(genesis),
-    ...(genesis === undefined ? {} : { clusterId: genesis.clusterId }),
+    epoch: latest?.epoch ?? 0,
+    level: latest === undefined ? NEWEST_LEVEL : levelOf(latest),
+    ...(latest === undefined ? {} : { clusterId: latest.clusterId }),
     chosenUpTo: 0,
     appliedUpTo: 0,
     revision: 0,

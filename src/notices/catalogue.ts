@@ -39,6 +39,14 @@ export const CATALOGUE = {
   missing_slots:
     'its state ends at slot {slot}, but its log begins above slot {floor}; fetching the state from a peer',
 
+  // Not ready: while it takes over the data of an old version.
+  conversion_needs_room:
+    'converting its data from an old format needs {diskMiB} MiB of disk space and {memoryMiB} MiB of memory for keys, but it has {spareDiskMiB} MiB and {keyMemoryMiB} MiB. Nothing has changed. Free disk space, or give it more memory and restart it',
+  upgrade_waits:
+    'its cluster is too old for a rolling upgrade, so it leaves its data unchanged until {missing} more of the replicas {replicas} can start with version {version}. Either stop all replicas and start them with this version, which pauses the service. Or, without a pause, start the old version here again, upgrade to 0.8.0, run "synod upgrade finish", and wait until no migration is left',
+  converting: 'converting its data from an old format: {percent} % done',
+  raising_level: 'the cluster is at the old level {level}, which its next leader raises',
+
   // Not ready: while it runs.
   removed:
     'removed: this replica has not been a member of its cluster since epoch {epoch}; shut it down once the other replicas have a leader in that epoch',
@@ -62,7 +70,6 @@ export const CATALOGUE = {
     'the upgrade is unfinished: the cluster is at level {level} of {newest}. Every replica supports level {newest}; finish the upgrade with "synod upgrade finish"',
   upgrade_blocked:
     'the upgrade is unfinished: the cluster is at level {level} of {newest}. {cause}; then finish the upgrade with "synod upgrade finish"',
-  state_migration: '{detail}',
   read_lease_missing: 'replica {replica} stays without its read lease',
   state_differs: 'its state differs from that of replica {replicas} at slot {slots}',
   log_forked:
@@ -190,11 +197,6 @@ export const CATALOGUE = {
   already_leader: 'replica {replica} is already the leader',
   successor_unreachable: 'this replica cannot reach replica {replica}, so the transfer may fail',
   member_down: 'replica {replica} does not answer; start it, or take it off the list',
-  migration_needs:
-    'each replica migrates its state to a new format, which needs {diskBytes} bytes of disk and {memoryBytes} of memory',
-  migration_needs_unknown:
-    'no replica has counted its keys since it started; each will log the disk space and memory that its migration needs',
-  migration_awaits_disk: 'replica {replica} will migrate once it has more disk space',
 
   // Refusals of a change of members or leader.
   member_silent:
@@ -232,11 +234,6 @@ export const CATALOGUE = {
     'replica {replicas} does not answer, so its version is not known; start it, or remove it from the cluster',
   versions_too_old:
     'replica {replicas} runs version {versions}; upgrade to version {neededVersion} or later first',
-  capacity_unknown: 'replica {replica} did not report its free capacity; try again',
-  keys_uncounted:
-    'no replica has counted its keys since it started, so it is not known whether they fit into memory; try again later',
-  migration_lacks_memory:
-    'replica {replicas} lacks the {memoryBytes} bytes of memory that its migration needs',
   read_lease_too_short: 'a read lease of {lengthMs} ms is too short: use at least {minMs} ms',
   read_lease_too_long:
     'a read lease of {lengthMs} ms is longer than the {maxMs} ms that timing.requestMs allows',

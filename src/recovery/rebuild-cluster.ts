@@ -29,11 +29,7 @@ import {
   skipNumbers,
 } from '../storage/directory/unused-numbers.ts';
 import type { Engine } from '../storage/engine/engine.ts';
-import {
-  backupOf,
-  type CheckedBackup,
-  checkWhileStoring,
-} from '../storage/state/backup-streams.ts';
+import { backupOf, type CheckedBackup, checkWhileStoring } from './backup-streams.ts';
 import { EMPTY_META, type StateIdentity } from '../storage/state/state-meta.ts';
 import { doubtfulRights, withdrawRights } from './doubtful-rights.ts';
 import { commandOf, type Plan } from './plan.ts';

@@ -11,7 +11,7 @@ import { SalvageLoss } from '../storage/engine/salvage-loss.ts';
 import { salvageEngine } from '../storage/engine/salvage.ts';
 import { run } from '../storage/engine/task.ts';
 import { readTimers } from '../storage/engine/timer-records.ts';
-import { salvageRecords } from '../storage/legacy-store/legacy-items.ts';
+import { salvageRecords } from '../upgrade/legacy-store/current-items.ts';
 import { type StateIdentity, type StateMeta, timerFields } from '../storage/state/state-meta.ts';
 import { completeManifest, type WholeState } from './surviving-state.ts';
 

@@ -1,29 +1,31 @@
 /** Reads a surviving replica's state. If it is damaged, reports only its last applied slot. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { LeaseTimers } from '../kv/leases/lease-timers.ts';
 import { messageOf } from '../runtime/errors.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { Membership } from '../paxos/membership.ts';
 import { repairLevelDatabase } from '../storage/database/closed-database.ts';
 import { type LevelDatabase, openLevelDatabase } from '../storage/database/level-database.ts';
 import { removeDamage } from '../storage/database/damage-check/damaged-tables.ts';
-import type { Database, Entry } from '../storage/database/database.ts';
+import type { Database, Entry, WriteDone } from '../storage/database/database.ts';
 import { caught, StorageError } from '../storage/database/storage-error.ts';
 import type { StateSource } from '../storage/directory/new-state.ts';
 import { type Manifest, readManifest } from '../storage/engine/manifest.ts';
-import { ItemStream } from '../storage/state/item-stream.ts';
+import { openEngine } from '../storage/engine/open-engine.ts';
+import { errorOf, run } from '../storage/engine/task.ts';
+import { assertEmpty, holdsLegacyStore } from '../upgrade/conversion.ts';
+import { itemRecords } from '../upgrade/legacy-store/current-items.ts';
+import { ItemStream } from './item-stream.ts';
 import {
+  checkOwner,
   EMPTY_META,
   META_KEY,
   parseMeta,
   type StateIdentity,
   type StateMeta,
-  withTimers,
 } from '../storage/state/state-meta.ts';
-import { openStateStore } from '../storage/state/state-recovery.ts';
 import type { StatePart, StateView } from '../storage/state/state-view.ts';
-import type { State } from '../storage/state/state.ts';
+import type { Engine } from '../storage/engine/engine.ts';
 import { scrubWhole } from '../storage/state/whole-scrub.ts';
 
 export interface WholeState {
@@ -109,39 +111,50 @@ export async function checkSurvivingState(
   identity: StateIdentity,
   problems: string[],
 ): Promise<WholeState | undefined> {
-  const stored = storedMeta(database);
-  let timers: LeaseTimers | undefined;
-  const error = await new Promise<Error | undefined>((resolve) => {
-    openStateStore(database, identity, {}, (error, state) => {
-      timers = state?.timers;
-      if (state === undefined) resolve(error);
-      else if (stored === undefined) checkEmpty(database, resolve);
-      else scrubWhole(state, resolve);
-    });
-  });
-  if (error !== undefined) {
+  try {
+    return await wholeState(database, identity);
+  } catch (error) {
+    if (!(error instanceof StorageError)) throw error;
     problems.push(`its state fails its check: ${error.message}`);
     return undefined;
   }
-  // Reopen the state lazily, so that only the one selected for recovery has its key index in
-  // memory.
-  const items = () => itemsOf(database, identity);
-  return { identity, meta: withTimers(stored?.meta ?? EMPTY_META, timers), items };
 }
 
-function checkEmpty({ files }: Database, done: (error: Error | undefined) => void): void {
-  files.list((error, found) => {
-    done(found.size === 0 ? error : new StorageError('it has segments, but no complete manifest'));
-  });
+async function wholeState(database: Database, identity: StateIdentity): Promise<WholeState> {
+  const stored = storedMeta(database);
+  if (stored !== undefined && holdsLegacyStore(database)) {
+    checkOwner(identity, stored.identity);
+    const read = () => new ItemStream('state', stored.meta.appliedUpTo, itemRecords(database));
+    const trial = read();
+    while ((await trial.items.next()).done !== true);
+    return { identity, meta: trial.meta, items: () => read().items };
+  }
+  if (stored === undefined)
+    await ended((done) =>
+      run(database, assertEmpty(database), (outcome) => done(errorOf(outcome))),
+    );
+  const engine = await engineOf(database, identity);
+  if (stored !== undefined) await ended((done) => scrubWhole(engine, done));
+  // Reopen the state lazily, so that only the one selected for recovery keeps its index in memory.
+  const meta = stored === undefined ? EMPTY_META : engine.meta;
+  return { identity, meta, items: () => itemsOf(database, identity) };
 }
 
-async function* itemsOf(database: Database, identity: StateIdentity): ItemStream['items'] {
-  const state = await new Promise<State>((resolve, reject) => {
-    openStateStore(database, identity, { cacheBytes: 0 }, (error, opened) => {
+function ended(start: (done: WriteDone) => void): Promise<void> {
+  return new Promise((resolve, reject) => start((error) => (error ? reject(error) : resolve())));
+}
+
+function engineOf(database: Database, identity: StateIdentity): Promise<Engine> {
+  return new Promise((resolve, reject) => {
+    openEngine(database, identity, { cacheBytes: 0 }, (error, opened) => {
       if (opened === undefined) reject(error ?? new Error('the state did not open'));
       else resolve(opened);
     });
   });
+}
+
+async function* itemsOf(database: Database, identity: StateIdentity): ItemStream['items'] {
+  const state = await engineOf(database, identity);
   const view = state.openView(undefined, 'items');
   if (view === undefined) return;
   try {

@@ -116,13 +116,6 @@ export class Divergence {
     }
   }
 
-  /** Refreshes the hash after a flush: a migration changes it even if no slot is applied. */
-  flushed(state: { readonly appliedUpTo: Slot; readonly hash: string }): void {
-    if (state.appliedUpTo !== this.#latest.slot) return;
-    this.#latest = { slot: state.appliedUpTo, hash: state.hash };
-    this.#keep(this.#latest);
-  }
-
   /** Switches to a new membership, and forgets the reports of removed or replaced replicas. */
   setMembership(membership: Membership): void {
     for (const id of [...this.#differing.keys(), ...this.#agreeing, ...this.#ahead.keys()]) {
@@ -180,7 +173,7 @@ export class Divergence {
   }
 }
 
-/** Engine hashes have 16 hex digits and legacy store hashes 32. They cannot be compared. */
+/** A 0.8.0 peer whose migration is pending has hashes of 32 digits, which cannot be compared. */
 function isOfEngine(hash: string): boolean {
   return hash.length === 16;
 }

@@ -71,7 +71,7 @@ export class Housekeeping {
   stop(): void {
     this.#stopTicks();
     this.#stopWorkTimer();
-    this.#options.store.reclaimer?.stop();
+    this.#options.store.reclaimer.stop();
   }
 
   /**

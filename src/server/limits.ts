@@ -11,7 +11,7 @@ import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from '../replica/limits.ts
 import { maxConnectionsOf } from '../config/connection-limit.ts';
 import { bufferSizesOf, keyMemoryOf, memoryLimitOf } from '../config/memory-limit.ts';
 import type { DiskMarks } from '../storage/directory/disk-monitor.ts';
-import type { OpeningOptions } from '../storage/state/state-recovery.ts';
+import type { StateOptions } from '../storage/state/state-options.ts';
 
 /**
  * The fractions of the shutdown timeout (`closeMs`) for draining requests and for closing the
@@ -132,9 +132,7 @@ export function etcdLimits(config: Config): EtcdPortOptions['limits'] {
   };
 }
 
-export function stateLimits(
-  config: Config,
-): Pick<OpeningOptions, 'cacheBytes' | 'historyMs' | 'historyRevisions' | 'historyBytes'> {
+export function stateLimits(config: Config): StateOptions {
   return {
     cacheBytes: config.limits.stateCacheBytes,
     historyMs: config.timing.historyMs,

@@ -13,8 +13,8 @@ import type { Config } from '../config/config.ts';
 import { etcdUrlOf } from '../config/etcd-settings.ts';
 import { memoryLimitOf } from '../config/memory-limit.ts';
 import type { EtcdPort } from '../etcd/port.ts';
+import { hasCode } from '../notices/notice.ts';
 import { assert } from '../runtime/assert.ts';
-import { levelOf } from '../paxos/cluster-level.ts';
 import { memberOf, type Membership } from '../paxos/membership.ts';
 import { Host } from '../host/host.ts';
 import type { StorageOpened } from '../host/host-options.ts';
@@ -29,10 +29,9 @@ import { etcdLimits, httpLimits, replicaLimits, stateLimits } from './limits.ts'
 import type { DataDirectory } from '../storage/directory/data-directory.ts';
 import type { DiskMonitor } from '../storage/directory/disk-monitor.ts';
 import { type LogOpened, openAcceptorLog } from '../storage/log/log-recovery.ts';
-import { type OpeningOptions, openStateStore } from '../storage/state/state-recovery.ts';
-import type { Capacity } from '../storage/state/state.ts';
+import { openEngine } from '../storage/engine/open-engine.ts';
 import { HttpNetwork } from '../transport/http-network.ts';
-import type { EtcdUrl, MigrationCapacity } from '../transport/messages/probe-messages.ts';
+import type { EtcdUrl } from '../transport/messages/probe-messages.ts';
 import type { Figures } from '../transport/messages/report-schema.ts';
 import { SYSTEM_TIMERS } from '../transport/timers.ts';
 import { ServerWarnings } from './warnings.ts';
@@ -218,7 +217,6 @@ function buildNetwork(parts: Parts): HttpNetwork {
       serveSnapshot: (from, request, done) => parts.host.serveSnapshot(from, request, done),
     },
     etcdUrl: config.listen.etcd.port === undefined ? undefined : () => etcdUrlsForPeer(parts),
-    migrationCapacity: () => migrationCapacityOf(parts),
     report: () => parts.api.reports.own(),
     onLinkChange: (change) => {
       const { fields, text } = linkLine(change);
@@ -255,9 +253,16 @@ function buildHost(parts: Parts): Host {
     },
     network,
     serverWarnings: () => parts.warnings.all,
-    askCapacity: (member, done) => {
-      if (member === config.replicaId) done(migrationCapacityOf(parts));
-      else network.fetchMigrationCapacity(member, done);
+    upgrade: {
+      database: () => directory.state,
+      room: () => ({
+        diskBytes: diskSpace.spareBytes,
+        memoryBytes: usableBytesOf(replicaLimits(config).keyMemoryBytes),
+      }),
+      onStep: (step) => {
+        const needsOperator = hasCode(step, 'upgrade_waits', 'conversion_needs_room');
+        logger[needsOperator ? 'warn' : 'info']({ code: step.code }, step.text);
+      },
     },
     hasAdminToken: adminToken !== undefined,
     autoRejoin: config.autoRejoin,
@@ -292,18 +297,9 @@ function openStorage(parts: Parts, genesis: Membership, done: StorageOpened): vo
   const { clusterId, epoch } = genesis;
   const { replicaId, incarnation } = directory;
   const identity = { clusterId, replicaId, incarnation, epoch };
-  const limits: OpeningOptions = {
-    ...stateLimits(config),
-    longBytes: () => directory.longBytes,
-    migration: {
-      firstLevel: levelOf(genesis),
-      room: () => roomOf(parts),
-      log: (level, text) => logger[level](text),
-    },
-  };
   const witness = directory.openWitness(onFatal);
   const { isBlank } = witness;
-  openStateStore(directory.state, identity, limits, (stateError, store) => {
+  openEngine(directory.state, identity, stateLimits(config), (stateError, store) => {
     if (stateError !== undefined || store === undefined) return done(stateError);
     const opened: LogOpened = (logError, log, recovered) => {
       if (logError !== undefined || log === undefined || recovered === undefined) {
@@ -339,24 +335,14 @@ function etcdUrlsForPeer(parts: Parts): EtcdUrl {
 function figuresOf({ diskSpace, events, host, monitor }: Parts): Figures {
   const { log, store } = host.replica ?? {};
   return {
-    keys: store?.size?.keys ?? null,
-    dataBytes: store?.size?.bytes ?? null,
+    keys: store?.size.keys ?? null,
+    dataBytes: store?.size.bytes ?? null,
     historyBytes: store?.historyBytes ?? null,
     logBytes: log?.bytes ?? null,
     diskFreeBytes: diskSpace.measuredBytes ?? null,
     syncs: monitor.recentSyncs.summary(CLOCK.nowMs()),
     events: [...events.all],
   };
-}
-
-function migrationCapacityOf(parts: Parts): MigrationCapacity {
-  const needs = parts.host.replica?.store.migration?.needs ?? null;
-  return { room: roomOf(parts), needs, stateBytes: parts.directory.stateBytes };
-}
-
-function roomOf({ diskSpace, options }: Parts): Capacity {
-  const { keyMemoryBytes } = replicaLimits(options.config);
-  return { diskBytes: diskSpace.spareBytes, memoryBytes: usableBytesOf(keyMemoryBytes) };
 }
 
 export function hostNamesOf({ allowedHosts = [], listen, members }: Config): readonly string[] {

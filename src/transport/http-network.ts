@@ -30,7 +30,7 @@ import { NameLookup } from './name-lookup.ts';
 import { keysFor, PeerKeys, type PeerSecrets } from './peer-keys.ts';
 import { PeerWarnings, type PeerWarning } from './peer-warnings.ts';
 import { PeerServer } from './peer-server.ts';
-import type { EtcdUrl, MigrationCapacity } from './messages/probe-messages.ts';
+import type { EtcdUrl } from './messages/probe-messages.ts';
 import type { Report } from './messages/report-schema.ts';
 import type { RequestClientOptions } from './request-client.ts';
 import type { PortTls } from '../certificates/port-tls.ts';
@@ -61,7 +61,6 @@ export interface HttpNetworkOptions extends PeerSecrets {
   readonly handlers: NetworkHandlers;
   /** Returns the etcd URL that this replica advertises to peers. Absent without an etcd port. */
   readonly etcdUrl?: (() => EtcdUrl) | undefined;
-  readonly migrationCapacity?: () => MigrationCapacity;
   readonly report?: () => Report | undefined;
   readonly onLinkChange: (change: LinkChange) => void;
   /** Called when a warning about an incompatible peer starts, repeats or clears. */
@@ -158,7 +157,6 @@ export class HttpNetwork implements Network {
       keepSnapshot: (from) => this.#isClosed || options.handlers.keepSnapshot?.(from),
       serveProbe: () => (this.#isClosed ? undefined : options.handlers.serveProbe()),
       serveEtcdUrl: () => options.etcdUrl?.() ?? { url: null },
-      serveMigrationCapacity: () => options.migrationCapacity?.(),
       serveReport: () => options.report?.(),
       serveMembershipRequest: (request, done) =>
         this.#isClosed
@@ -275,13 +273,6 @@ export class HttpNetwork implements Network {
 
   fetchEtcdUrl(to: ReplicaId, done: (response: EtcdUrl | undefined) => void): void {
     this.#requests.fetchEtcdUrl(to, done);
-  }
-
-  fetchMigrationCapacity(
-    to: ReplicaId,
-    done: (response: MigrationCapacity | undefined) => void,
-  ): void {
-    this.#requests.fetchMigrationCapacity(to, done);
   }
 
   fetchReport(to: ReplicaId, done: (response: Report | undefined) => void): void {

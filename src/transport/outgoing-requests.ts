@@ -14,14 +14,7 @@ import type {
 } from './network.ts';
 import { MEMBERSHIP } from './messages/membership-messages.ts';
 import type { MembershipOutcome, MembershipRequest, Probed } from './membership-request.ts';
-import {
-  ETCD_URL,
-  type EtcdUrl,
-  MIGRATION_CAPACITY,
-  type MigrationCapacity,
-  OWN_REPORT,
-  PROBE,
-} from './messages/probe-messages.ts';
+import { ETCD_URL, type EtcdUrl, OWN_REPORT, PROBE } from './messages/probe-messages.ts';
 import type { Report } from './messages/report-schema.ts';
 import type { Challenges } from './replay-guard.ts';
 import { RequestClient, type RequestClientOptions } from './request-client.ts';
@@ -36,7 +29,6 @@ export class OutgoingRequests {
   readonly #probeClient: RequestClient<undefined, Probed>;
   readonly #membershipClient: RequestClient<MembershipRequest, MembershipOutcome>;
   readonly #etcdUrlClient: RequestClient<undefined, EtcdUrl>;
-  readonly #migrationCapacityClient: RequestClient<undefined, MigrationCapacity>;
   readonly #reportClient: RequestClient<undefined, Report>;
   #isClosed = false;
 
@@ -50,10 +42,6 @@ export class OutgoingRequests {
     this.#probeClient = new RequestClient(PROBE, { ...shared, limits: quick });
     this.#membershipClient = new RequestClient(MEMBERSHIP, shared);
     this.#etcdUrlClient = new RequestClient(ETCD_URL, { ...shared, limits: quick });
-    this.#migrationCapacityClient = new RequestClient(MIGRATION_CAPACITY, {
-      ...shared,
-      limits: quick,
-    });
     const ofAll = { ...limits, fetchMs: limits.reportMs, fetches: MAX_MEMBERS };
     this.#reportClient = new RequestClient(OWN_REPORT, { ...shared, limits: ofAll });
   }
@@ -107,13 +95,6 @@ export class OutgoingRequests {
     this.#askMember(this.#etcdUrlClient, to, done);
   }
 
-  fetchMigrationCapacity(
-    to: ReplicaId,
-    done: (response: MigrationCapacity | undefined) => void,
-  ): void {
-    this.#askMember(this.#migrationCapacityClient, to, done);
-  }
-
   fetchReport(to: ReplicaId, done: (response: Report | undefined) => void): void {
     this.#askMember(this.#reportClient, to, done);
   }
@@ -136,7 +117,6 @@ export class OutgoingRequests {
     this.#probeClient.close();
     this.#membershipClient.close();
     this.#etcdUrlClient.close();
-    this.#migrationCapacityClient.close();
     this.#reportClient.close();
   }
 }

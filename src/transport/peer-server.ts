@@ -31,14 +31,7 @@ import type { TransportLimits } from './limits.ts';
 import type { StreamMessage } from './messages/messages.ts';
 import type { NetworkHandlers } from './network.ts';
 import { MEMBERSHIP } from './messages/membership-messages.ts';
-import {
-  ETCD_URL,
-  type EtcdUrl,
-  MIGRATION_CAPACITY,
-  type MigrationCapacity,
-  OWN_REPORT,
-  PROBE,
-} from './messages/probe-messages.ts';
+import { ETCD_URL, type EtcdUrl, OWN_REPORT, PROBE } from './messages/probe-messages.ts';
 import type { Report } from './messages/report-schema.ts';
 import {
   sendProblem,
@@ -54,7 +47,6 @@ import {
   ETCD_URL_PATH,
   HEARTBEATS_PATH,
   MEMBERSHIP_PATH,
-  MIGRATION_CAPACITY_PATH,
   PROBE_PATH,
   PROBLEM_TYPE,
   REPORT_PATH,
@@ -88,7 +80,6 @@ export interface PeerServerOptions {
   readonly serveProbe: NetworkHandlers['serveProbe'];
   readonly serveMembershipRequest: NetworkHandlers['serveMembershipRequest'];
   readonly serveEtcdUrl: () => EtcdUrl;
-  readonly serveMigrationCapacity: () => MigrationCapacity | undefined;
   readonly serveReport: () => Report | undefined;
 }
 
@@ -149,13 +140,6 @@ export class PeerServer {
         new RequestServer(ETCD_URL, {
           ...shared,
           serve: (_from, _request, done) => done(options.serveEtcdUrl()),
-        }),
-      ],
-      [
-        MIGRATION_CAPACITY_PATH,
-        new RequestServer(MIGRATION_CAPACITY, {
-          ...shared,
-          serve: (_from, _request, done) => done(options.serveMigrationCapacity()),
         }),
       ],
       [
@@ -371,7 +355,6 @@ const PATHS: readonly (string | undefined)[] = [
   PROBE_PATH,
   MEMBERSHIP_PATH,
   ETCD_URL_PATH,
-  MIGRATION_CAPACITY_PATH,
   REPORT_PATH,
 ];
 

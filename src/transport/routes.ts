@@ -6,7 +6,6 @@ export const SNAPSHOT_STREAM_PATH = '/paxos/v1/snapshot-stream';
 export const PROBE_PATH = '/paxos/v1/probe';
 export const MEMBERSHIP_PATH = '/paxos/v1/order';
 export const ETCD_URL_PATH = '/paxos/v1/etcd-url';
-export const MIGRATION_CAPACITY_PATH = '/paxos/v1/move-room';
 export const REPORT_PATH = '/paxos/v1/report';
 
 /** The header in which the response to a stream gives a challenge (replay-guard.ts). */

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { binaryCodecOf } from '../../src/etcd/protocol/binary.ts';
 import { WideId } from '../../src/etcd/protocol/wide-id.ts';
-import { checkBackup } from '../../src/storage/state/backup-streams.ts';
+import { checkBackup } from '../../src/recovery/backup-streams.ts';
 import { ADMIN_TOKEN, bytes, servePort } from './served-port.ts';
 
 async function* streamOf(file: Buffer): AsyncGenerator<Buffer, void> {

@@ -14,6 +14,7 @@ export const ORDER = [
   'src/storage',
   'src/applier',
   'src/transport',
+  'src/upgrade',
   'src/repair',
   'src/replica',
   'src/host',

@@ -102,7 +102,7 @@ export class MemoryReplica implements ReplicaApi {
   });
 
   static async open(options: StateOptions = {}): Promise<MemoryReplica> {
-    const engine = await open(new MemoryDatabase(), { firstLevel: NEWEST_LEVEL, ...options });
+    const engine = await open(new MemoryDatabase(), options);
     return new MemoryReplica(engine);
   }
 

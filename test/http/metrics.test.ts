@@ -53,13 +53,13 @@ test('counters grow, and are not counted twice when they are read again', async 
 });
 
 test('each code is exported once, and a leader that has stopped itself leads no more', async () => {
-  const migration = notice('state_migration', { detail: 'half done' });
+  const note = notice('backup_missing');
   const status = {
     ...http.replica.status(),
     ...reasonFields([notice('stopped')]),
     ...warningFields([
       ...['a', 'b'].map((name) => notice('token_expired', { name })),
-      withNote(notice('upgrade_ready', { level: 4, newest: 5 }), migration),
+      withNote(notice('upgrade_ready', { level: 8, newest: 9 }), note),
     ]),
   };
   http.replica.status = () => status;
@@ -68,7 +68,7 @@ test('each code is exported once, and a leader that has stopped itself leads no 
     ['synod_not_ready{code="stopped"}', 1],
     ['synod_warning{code="token_expired"}', 1],
     ['synod_warning{code="upgrade_ready"}', 1],
-    ['synod_warning{code="state_migration"}', 1],
+    ['synod_warning{code="backup_missing"}', 1],
   ]);
   expect(told.get('synod_leader')).toBe(0);
 });

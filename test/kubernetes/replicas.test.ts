@@ -6,7 +6,7 @@ import { drawTokenText } from '../../src/api/access/token-text.ts';
 import { PodReplicas } from '../../src/kubernetes/replicas.ts';
 import { PodVolume } from '../../src/kubernetes/volume.ts';
 import { UsageError } from '../../src/process/exit-status.ts';
-import { backupOf } from '../../src/storage/state/backup-streams.ts';
+import { backupOf } from '../../src/recovery/backup-streams.ts';
 import { startStore } from '../client/store.ts';
 import { turnOn } from '../http/access/tokens.ts';
 import { settle } from '../storage/engine/engines.ts';

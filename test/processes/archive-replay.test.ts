@@ -21,7 +21,7 @@ import { collect } from '../../src/backup/stores/object-store.ts';
 import { type Client, connect } from '../../src/client/client.ts';
 import { NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
 import { decodeLogFile, encodeLogFile } from '../../src/storage/log/log-file.ts';
-import { withBackup } from '../../src/storage/state/backup-streams.ts';
+import { withBackup } from '../../src/recovery/backup-streams.ts';
 import { sharedCluster, startCluster } from '../support/cluster.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { eventually, until } from '../support/until.ts';

@@ -5,7 +5,7 @@ import { leaseKey } from '../../src/kv/leases/lease-records.ts';
 import { pageKey, ROLE_LIST, TOKEN_LIST, USER_LIST } from '../../src/kv/name-lists.ts';
 import { RECORD_KINDS } from '../../src/kv/soundness/record-kinds.ts';
 import { systemKey } from '../../src/kv/system-records.ts';
-import { currentKey } from '../../src/storage/legacy-store/state-records.ts';
+import { currentKey } from '../../src/upgrade/legacy-store/records.ts';
 import { write } from '../storage/calls.ts';
 import { seededRandom } from '../storage/random.ts';
 import { withDirectory } from './directories.ts';

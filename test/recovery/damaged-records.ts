@@ -18,14 +18,14 @@ import { planRecovery } from '../../src/recovery/plan.ts';
 import { rebuildCluster } from '../../src/recovery/rebuild-cluster.ts';
 import { Replay } from '../../src/recovery/replay.ts';
 import { flawsOf } from '../../src/storage/directory/state-repair.ts';
-import { Engine } from '../../src/storage/engine/engine.ts';
+import type { Engine } from '../../src/storage/engine/engine.ts';
 import { saltOf } from '../../src/storage/engine/manifest.ts';
 import { readRecord, type StoredRecord } from '../../src/storage/engine/record.ts';
 import type { State } from '../../src/storage/state/state.ts';
 import { scrubWhole } from '../../src/storage/state/whole-scrub.ts';
-import { flush } from '../storage/calls.ts';
+import { openState, flush } from '../storage/calls.ts';
 import { seededRandom } from '../storage/random.ts';
-import { type Kind, openKind } from '../storage/state-kinds.ts';
+import type { Kind } from '../storage/state-kinds.ts';
 import {
   accepted,
   ballot,
@@ -72,7 +72,7 @@ export async function original(seed: number, kind: Kind = 'the engine'): Promise
   const logged: Command[] = [];
   const first = await writeDirectory(join(folder(), 'a'), { batches: [], chosenUpTo: 0 });
   const access = await withDirectory(first, 1, async ({ state }) => {
-    const store = await openKind(kind, state, IDENTITY);
+    const store = await openState(state, IDENTITY);
     for (const [at, operation] of history(seededRandom(seed)).entries()) {
       const command = commandOf(store, operation);
       logged.push(command);
@@ -151,8 +151,7 @@ export async function recovered(
   const made = await rebuildCluster(read, plan, { ...place, address, at: '2030-01-01T00:00:00Z' });
   for (const close of closers.splice(0).toReversed()) await close();
   await withDirectory(place.dataDir, 1, async ({ incarnation, state }) => {
-    const engine = await openKind('the engine', state, { ...place, incarnation });
-    assert(engine instanceof Engine);
+    const engine = await openState(state, { ...place, incarnation });
     await look(engine, repairWarnings(made.repairs).join('\n'));
   });
 }

@@ -29,11 +29,10 @@ import {
 import { genesisText, identityText } from '../../src/storage/directory/directory-files.ts';
 import { writeDurableFile } from '../../src/runtime/durable-file.ts';
 import { continueWith } from '../../src/storage/directory/new-state.ts';
-import { Engine } from '../../src/storage/engine/engine.ts';
 import { lineageAfter, type StoredLineage } from '../../src/storage/state/lineage.ts';
-import { currentKey } from '../../src/storage/legacy-store/state-records.ts';
-import { append, flush, noteBase, openLog, write } from '../storage/calls.ts';
-import { flipIn, type Kind, openKind } from '../storage/state-kinds.ts';
+import { currentKey } from '../../src/upgrade/legacy-store/records.ts';
+import { append, flush, noteBase, openLog, openState, write } from '../storage/calls.ts';
+import { flipIn, type Kind, makeLegacy } from '../storage/state-kinds.ts';
 
 export const CLUSTER = 'c'.repeat(32);
 export const IDS = [1, 2, 3];
@@ -123,7 +122,7 @@ export async function writeDirectory(root: string, written: Written): Promise<st
     for (const record of batches.flat()) {
       if (record.type === 'accepted') last.set(record.slot, record.command);
     }
-    const state = await openKind(written.kind ?? 'the engine', directory.state, identity);
+    const state = await openState(directory.state, identity);
     const replay = new Replay(state, 2);
     let lineage: StoredLineage | undefined;
     for (let slot = 1; slot <= appliedUpTo; slot += 1) {
@@ -132,9 +131,9 @@ export async function writeDirectory(root: string, written: Written): Promise<st
       await replay.apply(slot, command);
       lineage = lineageAfter(lineage, slot, command);
     }
-    if (genesis.level === 6 && state instanceof Engine)
-      continueWith(state, { ...state.meta, lineage });
+    if (genesis.level === 6) continueWith(state, { ...state.meta, lineage });
     if (appliedUpTo > 0) await flush(state);
+    if (written.kind === 'the old state') await makeLegacy(directory.state, state);
   });
   return root;
 }

@@ -17,7 +17,7 @@ import { judge } from '../../src/recovery/verdicts.ts';
 import { stateNumberText } from '../../src/storage/directory/directory-files.ts';
 import { MANIFEST_KEY } from '../../src/storage/engine/manifest.ts';
 import { slotKey } from '../../src/storage/log/log-records.ts';
-import { currentKey } from '../../src/storage/legacy-store/state-records.ts';
+import { currentKey } from '../../src/upgrade/legacy-store/records.ts';
 import { write } from '../storage/calls.ts';
 import { KINDS } from '../storage/state-kinds.ts';
 import {
@@ -235,7 +235,9 @@ describe('a state', () => {
   test('whose segments have lost their manifest is not taken for an empty one', async () => {
     const root = await directory();
     await withDirectory(root, 1, ({ state }) => write(state, [{ key: MANIFEST_KEY }]));
-    expect(await problemsOf(root)).toEqual([expect.stringContaining('no complete manifest')]);
+    expect(await problemsOf(root)).toEqual([
+      expect.stringContaining('it is missing, though there are segments'),
+    ]);
   });
 
   test("that is behind another replica's is not the best one", async () => {

@@ -114,12 +114,10 @@ describe('of three replicas', () => {
   });
 });
 
-test('hashes of different formats are not compared until the state has migrated', () => {
+test('hashes of different formats are not compared', () => {
   const own = divergence(3);
-  own.applied(1, 'a'.repeat(32));
+  own.applied(1, 'c'.repeat(16));
   const hearBoth = (hash: string): void => [2, 3].forEach((id) => own.hear(id, { slot: 1, hash }));
-  hearBoth('b'.repeat(16));
-  own.flushed({ appliedUpTo: 1, hash: 'c'.repeat(16) });
   hearBoth('d'.repeat(32));
   expect([own.latest.hash, own.warning, reasons]).toEqual(['c'.repeat(16), undefined, []]);
   hearBoth('b'.repeat(16));

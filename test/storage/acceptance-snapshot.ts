@@ -20,22 +20,19 @@ import {
   writeMeta,
 } from '../../src/storage/state/state-meta.ts';
 import { type Added, Staging } from '../../src/storage/state/snapshot-staging.ts';
-import { StagingLock } from '../../src/storage/state/staged-state.ts';
+import { StagingLock } from '../../src/storage/state/staging-lock.ts';
 import type { StatePart, StateView } from '../../src/storage/state/state-view.ts';
 import { DamagedStateError } from '../../src/storage/database/storage-error.ts';
-import { engineStatus } from '../../src/storage/engine/open-engine.ts';
-import { flush, openState, page, write } from './calls.ts';
+import { flush, openState, page } from './calls.ts';
 import type { Disk } from './disks.ts';
 import { bytes, IDENTITY } from './records.ts';
-import { flipIn, KINDS, openKind } from './state-kinds.ts';
+import { engineStatus, flipIn } from './state-kinds.ts';
 
 const RECEIVER = { ...IDENTITY, replicaId: 2, incarnation: '2'.repeat(32) };
 const ID = '7'.repeat(32);
 const ITEMS = 30;
 /** Writes each key once or twice. */
 const KEYS = 17;
-/** Of the old state: one item and one change list for each write. */
-const RECORDS = 2 * ITEMS;
 const HISTORY_MS = 1_000;
 
 function valueOf(slot: number): string {
@@ -43,8 +40,7 @@ function valueOf(slot: number): string {
 }
 
 export function testSnapshot(makeDisk: () => Disk): void {
-  describe.each(KINDS)('a snapshot of %s', (kind) => {
-    const isEngine = kind === 'the engine';
+  describe('a snapshot', () => {
     let disks: Disk[];
     let source: Database;
     let sender: State;
@@ -69,7 +65,7 @@ export function testSnapshot(makeDisk: () => Disk): void {
     beforeEach(async () => {
       disks = [];
       source = await open();
-      sender = await openKind(kind, source, IDENTITY, { historyMs: HISTORY_MS });
+      sender = await openState(source, IDENTITY, { historyMs: HISTORY_MS });
       for (let slot = 1; slot <= ITEMS; slot += 1) {
         sender.apply({
           slot,
@@ -141,7 +137,7 @@ export function testSnapshot(makeDisk: () => Disk): void {
       const reading = read(view, undefined, 1_000_000);
       view.close();
       await Promise.all([reading, writeLater()]);
-      expect((await reading).entries).toHaveLength(isEngine ? ITEMS + 2 : RECORDS + 1);
+      expect((await reading).entries).toHaveLength(ITEMS + 3);
       await writeLater();
       await writeLater();
       expect(sender.oldestRevision).toBeGreaterThan(ITEMS);
@@ -177,14 +173,10 @@ export function testSnapshot(makeDisk: () => Disk): void {
 
     it('is not a state before it is finished, nor the state of another replica afterwards', async () => {
       const chunks = await chunksOf(viewOf(sender), 500);
-      const unfinished = (): Promise<string> =>
-        isEngine
-          ? Promise.resolve(engineStatus(target))
-          : openState(target, RECEIVER).then(() => 'a state', String);
       expect(await addAll(staging, chunks.slice(0, -1))).toBe('more');
-      expect(await unfinished()).toMatch(/^importing|meta record: it is missing/);
+      expect(engineStatus(target)).toBe('importing');
       await addAll(staging, chunks.slice(-1));
-      expect(await unfinished()).toMatch(/^importing|meta record: it is missing/);
+      expect(engineStatus(target)).toBe('importing');
       await finish(staging);
       await expect(openState(target, IDENTITY)).rejects.toThrow('it belongs to replica 2');
     });
@@ -248,15 +240,9 @@ export function testSnapshot(makeDisk: () => Disk): void {
     });
 
     it('with a damaged record is refused even if its digest is correct', async () => {
-      // The key of an engine's change says nothing but its order.
-      for (const at of isEngine ? (['value'] as const) : (['key', 'value'] as const)) {
-        const view = viewOf(sender);
-        const { entries } = await read(view, undefined, 1_000_000);
-        const chunk = chunkOf(
-          entries.map((entry, index) => (index === 9 ? flipped(entry, at) : entry)),
-        );
-        expect(await addAll(openBegun(target), [chunk])).toBe('refused');
-      }
+      const { entries } = await read(viewOf(sender), undefined, 1_000_000);
+      const chunk = chunkOf(entries.map((entry, index) => (index === 9 ? flipped(entry) : entry)));
+      expect(await addAll(openBegun(target), [chunk])).toBe('refused');
     });
 
     it('whose items do not add up to the sum in its meta record is not installed', async () => {
@@ -270,89 +256,42 @@ export function testSnapshot(makeDisk: () => Disk): void {
       expect(await finish(staging)).toBe(false);
     });
 
-    it('raises the level of the directory before it writes, if older versions cannot read it', async () => {
-      const noted: unknown[] = [];
-      const noteLevel = (level: number): void => void noted.push([level, engineStatus(target)]);
-      const noting = new Staging(target, {
-        identity: RECEIVER,
-        lock: new StagingLock(),
-        noteLevel,
+    it('keeps the next transfer waiting until its chunk is durable', async () => {
+      const lock = new StagingLock();
+      const first = new Staging(target, { identity: RECEIVER, lock });
+      first.begin({ from: 1, id: ID, slot: ITEMS });
+      const adding = addAll(first, (await chunksOf(viewOf(sender), 300)).slice(0, 1));
+      const next = new Promise<Staging>((resolve) => {
+        lock.whenFree(() => resolve(openStaging(target, RECEIVER)));
       });
-      noting.begin({ from: 1, id: ID, slot: ITEMS });
-      await addAll(noting, await chunksOf(viewOf(sender), 300));
-      expect(noted).toEqual(isEngine ? [[4, 'none']] : []);
+      expect((await next).progress.chunks).toBe(1);
+      await adding;
     });
 
-    function testEngine(): void {
-      it('keeps the next transfer waiting until its chunk is durable', async () => {
-        const lock = new StagingLock();
-        const first = new Staging(target, { identity: RECEIVER, lock, noteLevel: () => undefined });
-        first.begin({ from: 1, id: ID, slot: ITEMS });
-        const adding = addAll(first, (await chunksOf(viewOf(sender), 300)).slice(0, 1));
-        const next = new Promise<Staging>((resolve) => {
-          lock.whenFree(() => resolve(openStaging(target, RECEIVER)));
-        });
-        expect((await next).progress.chunks).toBe(1);
-        await adding;
-      });
+    it('is not sent with a damaged record', async () => {
+      await flipIn(source, valueOf(3));
+      const view = viewOf(sender);
+      await expect(read(view, undefined, 1_000_000)).rejects.toThrow(DamagedStateError);
+    });
 
-      it('is not sent with a damaged record', async () => {
-        await flipIn(source, valueOf(3));
-        const view = viewOf(sender);
-        await expect(read(view, undefined, 1_000_000)).rejects.toThrow(DamagedStateError);
-      });
+    it('whose record of the compaction is damaged after it arrived is not installed', async () => {
+      const slot = ITEMS + 1;
+      // Revision 0, followed by a string that `flipIn` can find.
+      const compaction = put(COMPACTION_KEY, '\0\0\0\0\0\0\0\0compaction', slot);
+      const revisions = [compaction, put('last', valueOf(slot), slot + 1)];
+      sender.apply({ slot, timeMs: slot, revisions });
+      await flush(sender);
+      staging.begin({ from: 1, id: ID, slot });
+      expect(await addAll(staging, await chunksOf(viewOf(sender), 1))).toBe('complete');
+      await flipIn(target, 'compaction');
+      expect(await finish(staging)).toBe(false);
+    });
 
-      it('whose record of the compaction is damaged after it arrived is not installed', async () => {
-        const slot = ITEMS + 1;
-        // Revision 0, followed by a string that `flipIn` can find.
-        const compaction = put(COMPACTION_KEY, '\0\0\0\0\0\0\0\0compaction', slot);
-        const revisions = [compaction, put('last', valueOf(slot), slot + 1)];
-        sender.apply({ slot, timeMs: slot, revisions });
-        await flush(sender);
-        staging.begin({ from: 1, id: ID, slot });
-        expect(await addAll(staging, await chunksOf(viewOf(sender), 1))).toBe('complete');
-        await flipIn(target, 'compaction');
-        expect(await finish(staging)).toBe(false);
-      });
-
-      it('whose file is damaged after it arrived is not installed', async () => {
-        await addAll(staging, await chunksOf(viewOf(sender), 300));
-        await flipIn(target, valueOf(3));
-        expect(await finish(staging)).toBe(false);
-      });
-    }
-
-    function testOldState(): void {
-      // Otherwise the damaged record would be sent again and again, and no peer would accept it.
-      it.each(['key', 'value'] as const)('is not sent with a damaged %s', async (at) => {
-        const { entries } = await read(viewOf(sender), undefined, 1_000_000);
-        const whole = entries.map(([key, value]) => ({ key, value }));
-        const records = entries.filter(([key]) => !META_KEY.equals(key));
-        expect(records).toHaveLength(RECORDS);
-        for (const [key, value] of records) {
-          const [damagedKey, damagedValue] = flipped([key, value], at);
-          await write(source, [{ key }, { key: damagedKey, value: damagedValue }]);
-          const view = viewOf(sender);
-          await expect(read(view, undefined, 1_000_000)).rejects.toThrow(DamagedStateError);
-          view.close();
-          await write(source, [{ key: damagedKey }, ...whole]);
-        }
-        expect((await read(viewOf(sender), undefined, 1_000_000)).entries).toEqual(entries);
-      });
-
-      it('that is damaged after it arrived is not installed', async () => {
-        await addAll(staging, await chunksOf(viewOf(sender), 300));
-        const [entry] = (await read(viewOf(sender), undefined, 1)).entries;
-        if (entry === undefined) throw new Error('no record');
-        const [key, value] = flipped(entry, 'value');
-        await write(target, [{ key, value }]);
-        expect(await finish(staging)).toBe(false);
-        await write(target, [{ key }]);
-        expect(await finish(staging)).toBe(false);
-      });
-    }
-
-    (isEngine ? testEngine : testOldState)();
+    it('whose file is damaged after it arrived is not installed', async () => {
+      await addAll(staging, await chunksOf(viewOf(sender), 300));
+      await flipIn(target, valueOf(3));
+      expect(await finish(staging)).toBe(false);
+    });
 
     it('of another cluster, or of another slot than announced, is refused', async () => {
       const chunks = await chunksOf(viewOf(sender), 1_000_000);
@@ -367,7 +306,7 @@ export function testSnapshot(makeDisk: () => Disk): void {
 }
 
 function openStaging(target: Database, identity: StateIdentity): Staging {
-  return new Staging(target, { identity, lock: new StagingLock(), noteLevel: () => undefined });
+  return new Staging(target, { identity, lock: new StagingLock() });
 }
 
 function openBegun(target: Database): Staging {
@@ -466,10 +405,8 @@ async function valuesOf(store: State, revision: number): Promise<readonly string
   return answer.entries.map(({ key, item }) => `${key} ${Buffer.from(item.value).toString()}`);
 }
 
-function flipped([key, value]: Entry, at: 'key' | 'value'): Entry {
-  const damaged = Buffer.from(at === 'key' ? key : value);
-  damaged[damaged.length - 1] = (damaged.at(-1) ?? 0) ^ 1;
-  return at === 'key' ? [damaged, value] : [key, damaged];
+function flipped([key, value]: Entry): Entry {
+  return [key, value.map((byte, at) => (at === value.length - 1 ? byte ^ 1 : byte))];
 }
 
 function compact(chunks: readonly (SnapshotChunk | undefined)[]): SnapshotChunk[] {

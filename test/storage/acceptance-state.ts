@@ -1,8 +1,7 @@
 /** Requirements for the state on every database. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Database } from '../../src/storage/database/database.ts';
-import { currentKey } from '../../src/storage/legacy-store/state-records.ts';
-import { META_KEY } from '../../src/storage/state/state-meta.ts';
+import { MANIFEST_KEY } from '../../src/storage/engine/manifest.ts';
 import type { State } from '../../src/storage/state/state.ts';
 import { flush, keys, openState, page, write } from './calls.ts';
 import type { Disk } from './disks.ts';
@@ -137,26 +136,7 @@ export function testStateStore(makeDisk: () => Disk): void {
       }
     });
 
-    it('never returns a wrong value, or none, for a damaged item', async () => {
-      const store = await openState(database, IDENTITY);
-      store.apply({ slot: 1, timeMs: 1, revisions: [put('a', 'one', 1), put('b', 'two', 2)] });
-      await flush(store);
-      const whole = Buffer.from(database.get(currentKey('a')) ?? []);
-      for (let at = 0; at < whole.length; at += 1) {
-        const damaged = Buffer.from(whole);
-        damaged[at] = (damaged[at] ?? 0) ^ 0x10;
-        await write(database, [{ key: currentKey('a'), value: damaged }]);
-        const again = await openState(database, IDENTITY);
-        expect(() => again.item('a')).toThrow('damaged record: the item of key "a"');
-        await expect(keys(again, '')).rejects.toThrow('damaged record: the item of key "a"');
-      }
-      const other = Buffer.from(database.get(currentKey('b')) ?? []);
-      await write(database, [{ key: currentKey('a'), value: other }]);
-      const again = await openState(database, IDENTITY);
-      expect(() => again.item('a')).toThrow('damaged record');
-    });
-
-    it('does not open if it belongs to another replica, or without its meta record', async () => {
+    it('does not open if it belongs to another replica, or without its manifest', async () => {
       const store = await openState(database, IDENTITY);
       store.apply({ slot: 1, timeMs: 1, revisions: [put('a', 'one', 1)] });
       await flush(store);
@@ -164,8 +144,8 @@ export function testStateStore(makeDisk: () => Disk): void {
       await expect(other).rejects.toThrow('it belongs to replica 1');
       // Nothing is damaged, so the state is not thrown away and the log beside it is not in doubt.
       await expect(other).rejects.not.toBeInstanceOf(DamagedRecordError);
-      await write(database, [{ key: META_KEY }]);
-      await expect(openState(database, IDENTITY)).rejects.toThrow('though there are items');
+      await write(database, [{ key: MANIFEST_KEY }]);
+      await expect(openState(database, IDENTITY)).rejects.toThrow('though there are segments');
     });
 
     it('returns pages of keys with any bytes in order, at a fixed revision', async () => {
@@ -174,7 +154,10 @@ export function testStateStore(makeDisk: () => Disk): void {
       const revisions = order.map((key, i) => put(key, `v${i}`, i + 1));
       store.apply({ slot: 1, timeMs: 1, revisions });
       await flush(store);
-      store.apply({ slot: 2, timeMs: 2, revisions: [put('a', 'new', 11), put('b', 'new', 12)] });
+      const old = store.item('a');
+      const item = old && { ...old, value: Buffer.from('new'), revision: 11, version: 2 };
+      const changed = { revision: 11, writes: [{ key: 'a', item }] };
+      store.apply({ slot: 2, timeMs: 2, revisions: [changed, put('b', 'new', 12)] });
       const found: string[] = [];
       let start: string | undefined = '';
       while (start !== undefined) {

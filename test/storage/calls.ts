@@ -13,7 +13,9 @@ import type { TrimRequest } from '../../src/storage/log/trim-floor-keeper.ts';
 import type { LogIdentity } from '../../src/storage/log/log-records.ts';
 import { type LogOptions, openAcceptorLog } from '../../src/storage/log/log-recovery.ts';
 import type { StateIdentity } from '../../src/storage/state/state-meta.ts';
-import { openStateStore } from '../../src/storage/state/state-recovery.ts';
+import type { Engine } from '../../src/storage/engine/engine.ts';
+import { type EngineOptions, openEngine } from '../../src/storage/engine/open-engine.ts';
+import { type Disk, run, type Task } from '../../src/storage/engine/task.ts';
 import type { StateOptions } from '../../src/storage/state/state-options.ts';
 import type { Page, PageQuery, State } from '../../src/storage/state/state.ts';
 import type { TrimFloor } from '../../src/storage/log/trim-floor.ts';
@@ -100,13 +102,21 @@ export function readLog(
 export function openState(
   database: Database,
   identity: StateIdentity,
-  options: StateOptions = {},
-): Promise<State> {
+  options: StateOptions & EngineOptions = {},
+): Promise<Engine> {
   return new Promise((resolve, reject) => {
-    openStateStore(database, identity, options, (error, store) => {
+    openEngine(database, identity, options, (error, store) => {
       if (store === undefined) reject(error ?? new Error('no store'));
       else resolve(store);
     });
+  });
+}
+
+export function finished<Result>(disk: Disk, task: Task<Result>): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    run(disk, task, (outcome) =>
+      'error' in outcome ? reject(outcome.error) : resolve(outcome.result),
+    );
   });
 }
 

@@ -1,27 +1,25 @@
-/** Both kinds of state, for tests that must hold for each. */
+/** Both formats of a stored state, for tests of what must read each. */
 import type { Database } from '../../src/storage/database/database.ts';
-import { type EngineOptions, openEngine } from '../../src/storage/engine/open-engine.ts';
-import { openLegacyStore } from '../../src/storage/legacy-store/open-legacy-store.ts';
-import type { StateIdentity } from '../../src/storage/state/state-meta.ts';
-import type { StateOptions } from '../../src/storage/state/state-options.ts';
-import type { State } from '../../src/storage/state/state.ts';
+import type { Engine } from '../../src/storage/engine/engine.ts';
+import { readManifest } from '../../src/storage/engine/manifest.ts';
+import { discardEngine } from '../../src/storage/engine/open-engine.ts';
+import { legacyRecordsOf, writesOf } from '../harness/memory-storage/legacy-writer.ts';
+import { finished, write } from './calls.ts';
 
 export const KINDS = ['the engine', 'the old state'] as const;
 export type Kind = (typeof KINDS)[number];
 
-export function openKind(
-  kind: Kind,
-  database: Database,
-  identity: StateIdentity,
-  options: StateOptions & EngineOptions = {},
-): Promise<State> {
-  const open = kind === 'the engine' ? openEngine : openLegacyStore;
-  return new Promise((resolve, reject) => {
-    open(database, identity, options, (error: Error | undefined, state?: State) => {
-      if (state === undefined) reject(error ?? new Error('no state'));
-      else resolve(state);
-    });
-  });
+/** Replaces a flushed engine by a legacy store with the same content. */
+export async function makeLegacy(database: Database, engine: Engine): Promise<void> {
+  const records = await finished(database, legacyRecordsOf(engine, { longBytes: 1024 }));
+  await new Promise((resolve) => discardEngine(database, resolve));
+  await write(database, writesOf(records));
+}
+
+export function engineStatus(database: Database): 'none' | 'importing' | 'complete' {
+  const manifest = readManifest(database);
+  if (manifest === undefined) return 'none';
+  return manifest.progress === undefined ? 'complete' : 'importing';
 }
 
 /** Flips one bit in the engine's files, at the first place that has these bytes. */

@@ -5,7 +5,7 @@ import { link, mkdir, readdir, rename, rm, rmdir, stat, utimes } from 'node:fs/p
 import path from 'node:path';
 import { makeDurableDirectory } from '../../runtime/durable-directory.ts';
 import { streamDurableFile } from '../../runtime/durable-file.ts';
-import type { ByteStream } from '../../storage/state/backup-streams.ts';
+import type { ByteStream } from '../../recovery/backup-streams.ts';
 import {
   type Content,
   foldersAmong,

@@ -1,5 +1,5 @@
 /** Where backups and archives are kept: a folder, or a path in an S3 bucket. */
-import type { ByteStream } from '../../storage/state/backup-streams.ts';
+import type { ByteStream } from '../../recovery/backup-streams.ts';
 
 export type Content = Buffer | AsyncIterable<Buffer>;
 

@@ -1,6 +1,6 @@
 /** Objects under a path of an S3 bucket. Large ones are streamed as multipart uploads. */
 import { createHash, type Hash } from 'node:crypto';
-import type { ByteStream } from '../../storage/state/backup-streams.ts';
+import type { ByteStream } from '../../recovery/backup-streams.ts';
 import {
   type Content,
   isMissing,

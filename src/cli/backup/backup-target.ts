@@ -27,13 +27,13 @@ import { needWholeOutput, writeProblem } from '../../process/lost-output.ts';
 import { NewerFormatError, StorageError } from '../../storage/database/storage-error.ts';
 import { assert } from '../../runtime/assert.ts';
 import { streamDurableFile } from '../../runtime/durable-file.ts';
-import { inputStream } from '../../storage/directory/input-stream.ts';
+import { inputStream } from '../../recovery/input-stream.ts';
 import {
   type ByteStream,
   checkBackup,
   type CheckedBackup,
   checkWhileStoring,
-} from '../../storage/state/backup-streams.ts';
+} from '../../recovery/backup-streams.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 
 export interface Target {

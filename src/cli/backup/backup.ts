@@ -11,7 +11,7 @@ import type { ObjectStore } from '../../backup/stores/object-store.ts';
 import { messageOf } from '../../runtime/errors.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { NewerFormatError } from '../../storage/database/storage-error.ts';
-import type { ByteStream } from '../../storage/state/backup-streams.ts';
+import type { ByteStream } from '../../recovery/backup-streams.ts';
 import type { Call } from '../command-tree.ts';
 import { parseDuration, parseWhole } from '../durations.ts';
 import { refuseBeside } from '../option-pairs.ts';

@@ -14,8 +14,8 @@ import {
   type NewReplica,
   refuseNonEmpty,
 } from '../../storage/directory/new-cluster.ts';
-import { restoreBackup } from '../../storage/directory/restore-backup.ts';
-import { checkBackup, type CheckedBackup } from '../../storage/state/backup-streams.ts';
+import { restoreBackup } from '../../recovery/restore-backup.ts';
+import { checkBackup, type CheckedBackup } from '../../recovery/backup-streams.ts';
 import { Output } from '../output.ts';
 import { backupFailure } from './failures.ts';
 import { dataWarnings, loadNewMember, NEXT_STEP, warningsOn } from './new-member.ts';

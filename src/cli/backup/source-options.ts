@@ -3,7 +3,7 @@ import type { Source, SourceOptions } from '../../backup/backup-source.ts';
 import { identityIn } from '../../backup/encryption.ts';
 import { metered } from '../../backup/reporter.ts';
 import { UsageError } from '../../process/exit-status.ts';
-import type { ByteStream } from '../../storage/state/backup-streams.ts';
+import type { ByteStream } from '../../recovery/backup-streams.ts';
 import { readNamed } from '../input.ts';
 import { parseMoment } from '../moment-argument.ts';
 import type { Output } from '../output.ts';

@@ -22,7 +22,7 @@ import {
   checkBackup,
   type CheckedBackup,
   withBackup,
-} from '../../storage/state/backup-streams.ts';
+} from '../../recovery/backup-streams.ts';
 import type { Call } from '../command-tree.ts';
 import { amount, keyCount, Progress } from '../progress.ts';
 import type { Session } from '../session.ts';

@@ -3,7 +3,7 @@ import { type FileHandle, mkdtemp, open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { messageOf } from '../../runtime/errors.ts';
-import { isStandardInput } from '../../storage/directory/input-stream.ts';
+import { isStandardInput } from '../../recovery/input-stream.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 
 /** Piped input larger than this is spooled to a temporary file. */

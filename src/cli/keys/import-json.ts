@@ -7,7 +7,7 @@ import type { TextDecoder } from 'node:util';
 import { messageOf } from '../../runtime/errors.ts';
 import { decoderFor, fileText } from '../../config/text-encoding.ts';
 import { lineOfValue, readJsonValues } from '../../config/handwritten-json.ts';
-import { unpacked } from '../../storage/directory/input-stream.ts';
+import { unpacked } from '../../recovery/input-stream.ts';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
 
 type Chunks = AsyncIterable<Buffer> | Iterable<Buffer>;

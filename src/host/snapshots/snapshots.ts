@@ -6,7 +6,7 @@ import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import { type Membership, memberOf } from '../../paxos/membership.ts';
 import type { EngineOptions } from '../../storage/engine/open-engine.ts';
-import { StagingLock } from '../../storage/state/staged-state.ts';
+import { StagingLock } from '../../storage/state/staging-lock.ts';
 import type { StateMeta } from '../../storage/state/state-meta.ts';
 import type { State } from '../../storage/state/state.ts';
 import type { Network, SnapshotResponse, SnapshotRequest } from '../../transport/network.ts';
@@ -21,7 +21,7 @@ import { SnapshotSender } from './snapshot-sender.ts';
 
 export interface SnapshotsOptions {
   readonly self: ReplicaId;
-  readonly directory: Pick<MembershipStore, 'incarnation' | 'noteLevel'>;
+  readonly directory: Pick<MembershipStore, 'incarnation'>;
   readonly network: Network;
   readonly staging: StagingArea;
   readonly stagedEngine?: EngineOptions | undefined;
@@ -136,7 +136,6 @@ export class Snapshots {
       epoch: this.#joinedIn,
       identity: { clusterId, replicaId: self, incarnation },
       lock: this.#lock,
-      noteLevel: (level) => this.#options.directory.noteLevel(level),
       network,
       area: staging,
       engine: this.#options.stagedEngine,

@@ -161,11 +161,11 @@ export function runningMetrics(host: { readonly replica: Replica | undefined }):
           ? undefined
           : host.replica.health.adaptiveTimeout.timeoutMs / MS_PER_S,
     ),
-    synod_keys: gauge(`Keys in the store. ${late}`, () => host.replica?.store.size?.keys),
+    synod_keys: gauge(`Keys in the store. ${late}`, () => host.replica?.store.size.keys),
     synod_data_bytes: gauge(
       'Size of all keys with their current values and metadata. An estimate of their disk ' +
         `space. ${late}`,
-      () => host.replica?.store.size?.bytes,
+      () => host.replica?.store.size.bytes,
     ),
     synod_history_bytes: gauge(
       'Size of the older values that are kept, as of the last flush. An estimate of their disk space.',

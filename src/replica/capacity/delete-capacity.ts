@@ -19,7 +19,6 @@ export function outgrowsDisk(
   { freeBytes, headroomBytes }: Pick<DiskSpace, 'freeBytes' | 'headroomBytes'>,
   isAnyDiskFull: boolean,
 ): boolean {
-  if (reclaimer === undefined) return false;
   const bytes = deletedBytes(operation, (range) => reclaimer.tombstoneBytes(range));
   // Peers do not report their free bytes, so estimate them for a disk reported as `full`.
   const leftBytes = Math.min(freeBytes, isAnyDiskFull ? headroomBytes + memoryBytes : Infinity);

@@ -157,7 +157,7 @@ export class MemoryPressure {
     this.#measureResponses(shares);
     const historyMs = this.#historyMs(shares);
     this.#isCuttingHistory = historyMs !== undefined;
-    this.#options.store.reclaimer?.limitHistoryForMemory(historyMs);
+    this.#options.store.reclaimer.limitHistoryForMemory(historyMs);
   }
 
   #measureKeys({ chargedBytes }: MemoryShares): void {

@@ -56,11 +56,9 @@ export function memorySharesOf(
   limitBytes: number,
 ): MemoryShares {
   const { end, start } = RESPONSE_RECORDS;
-  const generationBytes = index?.bytesIn(GENERATION_RECORDS.start, GENERATION_RECORDS.end) ?? 0;
+  const generationBytes = index.bytesIn(GENERATION_RECORDS.start, GENERATION_RECORDS.end);
   const queueBytes =
-    index === undefined
-      ? 0
-      : index.bytesIn(start, GENERATION_RECORDS.start) + index.bytesIn(GENERATION_RECORDS.end, end);
+    index.bytesIn(start, GENERATION_RECORDS.start) + index.bytesIn(GENERATION_RECORDS.end, end);
   const reserveBytes = Math.min(limitBytes / 2, RESPONSE_RESERVE_BYTES);
   const maxResponseBytes = reserveBytes + MAX_BORROWED_SHARE * limitBytes;
   // Responses stored below cluster level 5 can exceed their budget. Count the excess as key memory.
@@ -68,7 +66,7 @@ export function memorySharesOf(
     memoryBytes - generationBytes - Math.min(queueBytes, maxResponseBytes),
   );
   const tombstoneBytes =
-    index === undefined || keyBytes < limitBytes / 2
+    keyBytes < limitBytes / 2
       ? 0
       : index.tombstoneBytesIn('', start) + index.tombstoneBytesIn(end, undefined);
   const chargedBytes = keyBytes - Math.min(tombstoneBytes, TOMBSTONE_SHARE * limitBytes);
@@ -77,7 +75,7 @@ export function memorySharesOf(
     keyBytes,
     tombstoneBytes,
     chargedBytes,
-    responses: index?.count(start, GENERATION_RECORDS.end) ?? 0,
+    responses: index.count(start, GENERATION_RECORDS.end),
     responseBytes: generationBytes + queueBytes,
     generationBytes,
     responseLimitBytes: Math.floor(reserveBytes + BORROWED_SHARE * unusedBytes),

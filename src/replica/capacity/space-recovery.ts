@@ -31,7 +31,7 @@ export class SpaceRecovery {
 
   constructor(options: SpaceRecoveryOptions) {
     this.#options = options;
-    options.store.reclaimer?.watchDisk(options.diskSpace);
+    options.store.reclaimer.watchDisk(options.diskSpace);
   }
 
   get isDiskShort(): boolean {
@@ -40,11 +40,9 @@ export class SpaceRecovery {
 
   /** Reclaims disk space if it is low. Called once per status interval. */
   tick(nowMs: number): void {
-    const { diskSpace, observe, store } = this.#options;
+    const { observe, store } = this.#options;
     this.#shortage = this.#measure(nowMs);
-    // Attach the disk monitor on every tick, as a migration may have just switched storage engines.
-    store.reclaimer?.watchDisk(diskSpace);
-    const cut = store.reclaimer?.tick(nowMs, this.#shortage);
+    const cut = store.reclaimer.tick(nowMs, this.#shortage);
     if (cut === undefined) return;
     if (nowMs - (this.#reportedAtMs.get(cut.cause) ?? -Infinity) < REPORT_INTERVAL_MS) return;
     this.#reportedAtMs.set(cut.cause, nowMs);

@@ -14,6 +14,8 @@ import type { Clock } from '../../runtime/clock.ts';
 
 /** The longest pause between the flushes of urgent work, which takes one step with each. */
 const URGENT_MS = 100;
+/** While writes keep arriving, flushes are this much larger and rarer, which amortizes their syncs. */
+const BUSY_FACTOR = 10;
 /** This many slots pay for a flush. */
 const QUIET_SLOTS = 64;
 
@@ -22,7 +24,6 @@ export interface FlushedStore {
   readonly appliedUpTo: Slot;
   readonly durablyApplied: Slot;
   readonly pendingBytes: number;
-  readonly flushFactor: number;
   readonly flushing: boolean;
   /** Whether the store has background work that needs flushes even when no slot is applied. */
   readonly hasPendingWork: boolean;
@@ -39,7 +40,6 @@ export interface StateFlusherOptions {
   readonly isUrgent?: () => boolean;
   /** Whether memory is short, which a flush may free. Slots then do not wait for more. */
   readonly isMemoryShort?: () => boolean;
-  readonly onFlushed?: () => void;
 }
 
 export class StateFlusher {
@@ -100,7 +100,6 @@ export class StateFlusher {
     const { applier, loop } = this.#options;
     if (error !== undefined) loop.fail(error);
     else loop.post(() => applier.run());
-    this.#options.onFlushed?.();
     for (const run of this.#onIdle.splice(0)) run(error);
   }
 
@@ -117,7 +116,7 @@ export class StateFlusher {
     const { clock, limits, store } = this.#options;
     const isNeeded = store.hasPendingWork || store.appliedUpTo !== store.durablyApplied;
     if (store.flushing || !isNeeded) return false;
-    if (store.pendingBytes >= limits.flushBytes * store.flushFactor) return true;
+    if (store.pendingBytes >= limits.flushBytes * BUSY_FACTOR) return true;
     if (store.durablyApplied < this.#awaitedUpTo) return true;
     const nowMs = clock.nowMs();
     if (store.appliedUpTo !== this.#seen) [this.#seen, this.#seenAtMs] = [store.appliedUpTo, nowMs];
@@ -134,7 +133,7 @@ export class StateFlusher {
     // While writes keep arriving, flush less often.
     const isBusy =
       nowMs - this.#seenAtMs < limits.flushMs && store.appliedUpTo !== store.durablyApplied;
-    return nowMs - this.#flushedAtMs >= limits.flushMs * (isBusy ? store.flushFactor : 1);
+    return nowMs - this.#flushedAtMs >= limits.flushMs * (isBusy ? BUSY_FACTOR : 1);
   }
 
   #isSettled(): boolean {

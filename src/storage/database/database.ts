@@ -41,8 +41,6 @@ export interface ScanRange extends KeyRange {
   readonly reverse?: boolean;
   /** Returns empty values, which can make the scan much cheaper. */
   readonly keysOnly?: boolean;
-  /** Legacy store only: keys that fail this filter may get partial values (whole-items.ts). */
-  readonly isWanted?: (key: Uint8Array) => boolean;
 }
 
 export type Entry = readonly [key: Uint8Array, value: Uint8Array];

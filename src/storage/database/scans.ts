@@ -69,34 +69,3 @@ export function bytesAfter(bytes: Uint8Array): Uint8Array {
 
 /** Called when a scan starts. Call the returned function when it ends. */
 export type WatchScan = () => () => void;
-
-export type ReadableDatabase = Pick<Database, 'get' | 'getMany' | 'scan' | 'defer'>;
-
-/**
- * Wraps a database to report the start and end of each scan. This distinguishes a hung scan from a
- * slow read that needs many scans.
- */
-export function watchedScans(
-  database: ReadableDatabase,
-  watchScan: WatchScan | undefined,
-): ReadableDatabase {
-  if (watchScan === undefined) return database;
-  return {
-    get: (key) => database.get(key),
-    getMany: (keys, done) => {
-      const end = watchScan();
-      database.getMany(keys, (...found) => {
-        end();
-        done(...found);
-      });
-    },
-    defer: (run) => database.defer(run),
-    scan: (range, done) => {
-      const end = watchScan();
-      database.scan(range, (...found) => {
-        end();
-        done(...found);
-      });
-    },
-  };
-}

@@ -22,12 +22,11 @@
  *   outdated-ID/    the same for an outdated incarnation, kept until an operator deletes it
  *   diverged.json, diverged/   a timeline that differs from the cluster's (diverged-data.ts)
  */
-import { readdirSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Notice } from '../../notices/notice.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import { type Level, levelOf } from '../../paxos/cluster-level.ts';
-import { LONG_ITEMS } from '../../levels/gates.ts';
 import type { Incarnation, Membership } from '../../paxos/membership.ts';
 import {
   isMarkedGuarded,
@@ -45,6 +44,7 @@ import {
   type DirectoryIdentity,
   genesisText,
   identityText,
+  levelOfIdentity,
   type NextIncarnation,
   suspicionText,
 } from './directory-files.ts';
@@ -76,7 +76,6 @@ import {
   readSuspicion,
   unusable,
 } from './directory-reader.ts';
-import { LONG_RECORD_BYTES } from '../legacy-store/long-items.ts';
 import {
   hasStagedState,
   openStateDirectories,
@@ -176,7 +175,8 @@ async function openLocked(
   const genesis = readGenesis(root, identity);
   const memberships = { genesis, latest: readLatest(root, genesis) };
   const suspicion = readSuspicion(root);
-  const files = { identity, ...memberships, suspicion, next, stateBytes: sizeOfState(root) };
+  const level = levelOfIdentity(readFileSync(join(root, 'identity.json'), 'utf8'));
+  const files = { identity, level, ...memberships, suspicion, next, stateBytes: sizeOfState(root) };
   return new DataDirectory(root, files, { log, states });
 }
 
@@ -231,10 +231,6 @@ export class DataDirectory {
   readonly diverged: DivergedData;
   #genesis: Membership | undefined;
   #latest: Membership | undefined;
-  /**
-   * The highest cluster level recorded so far. `identity.json` may have a higher one, from an
-   * upgrade that was proposed but not chosen.
-   */
   #level: Level;
   #suspicion: Notice | undefined;
   #next: Incarnation | undefined;
@@ -244,6 +240,7 @@ export class DataDirectory {
     path: string,
     files: {
       readonly identity: DirectoryIdentity;
+      readonly level: Level;
       readonly genesis: Membership | undefined;
       readonly latest: Membership | undefined;
       readonly suspicion: Notice | undefined;
@@ -258,7 +255,7 @@ export class DataDirectory {
     this.stateBytes = files.stateBytes;
     this.#genesis = files.genesis;
     this.#latest = files.latest;
-    this.#level = levelOf(files.latest ?? files.genesis ?? {});
+    this.#level = files.level;
     this.#suspicion = files.suspicion;
     this.#next = files.next?.incarnation;
     this.log = databases.log;
@@ -308,12 +305,9 @@ export class DataDirectory {
     this.#level = level;
   }
 
-  /**
-   * Record size from which an item is split into two records (long-items.ts). Infinite below
-   * cluster level `LONG_ITEMS`, where older versions may still open the directory.
-   */
-  get longBytes(): number {
-    return this.#level >= LONG_ITEMS ? LONG_RECORD_BYTES : Number.POSITIVE_INFINITY;
+  /** The cluster level that the directory's format stands for. It never falls. */
+  get level(): Level {
+    return this.#level;
   }
 
   /** Whether clients needed tokens when this replica last ran. */

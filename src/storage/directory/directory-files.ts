@@ -16,15 +16,21 @@ import { z } from 'zod';
 import { NOTICE } from '../../notices/notice-schema.ts';
 import { because, type Notice, notice } from '../../notices/notice.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
-import { FIRST_LEVEL, type Level, levelOf, NEWEST_LEVEL } from '../../paxos/cluster-level.ts';
+import {
+  FIRST_LEVEL,
+  type Level,
+  levelOf,
+  NEWEST_LEVEL,
+  OLDEST_SERVED_LEVEL,
+} from '../../paxos/cluster-level.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { Epoch, Incarnation, Membership } from '../../paxos/membership.ts';
 import { membershipSchema, orderedMembership } from './membership-record.ts';
 import { OtherFormatError, StorageError } from '../database/storage-error.ts';
 
 /**
- * The first directory format version, and the only one that 0.1.0 supports. Each cluster level has
- * its own, which stops older releases from opening a log and state that they cannot read.
+ * The first directory format version. Each cluster level has its own, which stops older releases
+ * from opening a log and state that they cannot read.
  */
 const FIRST_FORMAT = 5;
 const NEWEST_FORMAT = formatOf(NEWEST_LEVEL);
@@ -90,13 +96,21 @@ const envelopeSchema = z.object({
 });
 
 /** Serializes `identity.json`. The known cluster `level` determines its format version. */
-export function identityText(identity: DirectoryIdentity, level: Level = FIRST_LEVEL): string {
+export function identityText(
+  identity: DirectoryIdentity,
+  level: Level = OLDEST_SERVED_LEVEL,
+): string {
   const { replicaId, incarnation } = identity;
   return wrap({ replicaId, incarnation }, formatOf(level));
 }
 
 export function parseIdentity(path: string, text: string): DirectoryIdentity {
   return unwrap(path, text, identitySchema);
+}
+
+/** The cluster level that the format of a valid `identity.json` stands for. */
+export function levelOfIdentity(text: string): Level {
+  return envelopeSchema.parse(JSON.parse(text)).format - FIRST_FORMAT + FIRST_LEVEL;
 }
 
 /** Serializes `genesis.json` canonically, so that equal memberships produce equal strings. */

@@ -34,8 +34,8 @@ import {
   firstRevision,
   type RevisionSource,
   skipNumbers,
+  lastLevelOf,
 } from './unused-numbers.ts';
-import { lastLevelOf } from '../state/backup-streams.ts';
 
 export interface NewReplica {
   readonly dataDir: string;

@@ -13,8 +13,8 @@ import { COMPACTION_KEY } from '../../kv/revisions.ts';
 import type { Engine } from '../engine/engine.ts';
 import { metaAt } from '../state/state-meta.ts';
 import { replaceItem } from './new-state.ts';
+import { type Level, levelOf } from '../../paxos/cluster-level.ts';
 import { SHORT_REVISIONS } from '../../levels/applying-table.ts';
-import type { Level } from '../../paxos/cluster-level.ts';
 import { StorageError } from '../database/storage-error.ts';
 
 /** Revisions to skip after data loss, to avoid reuse. Covers 200,000 s at 5,000 writes a second. */
@@ -50,7 +50,7 @@ export interface FirstRevision {
  * revisions. So this exceeds all revisions of earlier clusters. A fixed gap is not enough, because a
  * backup can be restored twice, or an older one after a newer one.
  *
- * Versions before 0.8.0 always use long revisions. If one may have restored this data, so must we.
+ * Old versions always use long revisions. If one may have restored this data, so must we.
  */
 export function firstRevision(source: RevisionSource, nowMs: number): FirstRevision {
   checkShortRevisions(source);
@@ -96,4 +96,9 @@ export function compactAll(engine: Engine): void {
   const writer = new ByteWriter(countLength(revision));
   writer.writeCount(revision);
   replaceItem(engine, meta, COMPACTION_KEY, () => writer.finish());
+}
+
+/** The level of the cluster that has written a state, given an earlier level of that cluster. */
+export function lastLevelOf({ epoch }: Engine, earlier: Level): Level {
+  return Math.max(earlier, levelOf(epoch.membership ?? {}));
 }

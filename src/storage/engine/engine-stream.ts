@@ -2,11 +2,11 @@
  * The engine's state as a stream of entries in ascending order, for snapshots and backups:
  *
  *   'a'                 format marker of an engine stream
- *   'a' count (8)       digest, timers of leases up to this count (timer-bytes.ts); from level 8
+ *   'a' count (8)       digest, timers of leases up to this count (timer-bytes.ts)
  *   'b' 0|1 key         digest, content: a client's or a system item, as of the oldest revision
  *   'c' offset (8)      digest, cluster time (8), role (1), [wall clock (8)], [authorship],
  *                       digest, content: a later change
- *   'd'                 digest, summary of old deletions (old-deletions.ts); from cluster level 6
+ *   'd'                 digest, summary of old deletions (old-deletions.ts)
  *   'm'                 the meta record
  *
  * The first digest of a change covers the rest of its entry. The offset only orders the changes. A
@@ -58,7 +58,7 @@ const CHANGE_TAG = 0x63;
 const DELETIONS_TAG = 0x64;
 const ROLE_AT = DIGEST_BYTES + UINT64_BYTES;
 const CHANGE_PREFIX_BYTES = ROLE_AT + 1;
-/** Flag in a change entry: it includes the leader's wall-clock time (from cluster level 5). */
+/** Flag in a change entry: it includes the leader's wall-clock time. */
 const DATED = 0x80;
 /** Cap on the memory that a part reserves before it has entries. */
 const MAX_RESERVED_BYTES = 2 * 1024 * 1024;
@@ -306,7 +306,7 @@ export class EngineView implements StateView {
   }
 
   #addDeletions(part: Part): boolean {
-    this.#summary ??= this.#historyMeta && this.#contents.deletions.encode(this.#historyMeta);
+    this.#summary ??= this.#historyMeta && this.#contents.deletions.encode();
     if (this.#summary === undefined) return true;
     const value = part.add(Buffer.of(DELETIONS_TAG), [this.#summary], DIGEST_BYTES);
     if (value !== undefined) writeDigest(value);

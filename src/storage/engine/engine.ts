@@ -1,5 +1,5 @@
 /**
- * The log-structured storage engine, which holds the key-value state from cluster level 4 on.
+ * The log-structured storage engine, which holds the key-value state.
  * Records are appended once to segments, where the same copy serves current reads, MVCC history and
  * watches. An ordered in-memory index points to the newest record of each key.
  * docs/internals/state-engine.md has the whole design.
@@ -69,8 +69,6 @@ interface EngineLimits extends FlushLimits {
 }
 
 export class Engine implements State, Importer {
-  /** Multiplier on the flush threshold. Large flushes amortize their fsyncs and do not block. */
-  readonly flushFactor = 10;
   onDamage: (error: DamagedStateError) => void = () => undefined;
   /** Progress of an unfinished import, saved by each flush. The engine is unusable while set. */
   progress: string | undefined;
@@ -444,7 +442,7 @@ export class Engine implements State, Importer {
     this.#contents.change(change, change.revision, timeMs, wallMs, change.authorship);
   }
 
-  /** Import step 3, from cluster level 6: takes the source's summary of old deletions. */
+  /** Import step 3: takes the source's summary of old deletions. */
   importDeletions(summary: Uint8Array): void {
     this.#importedDeletions = summary;
   }

@@ -182,7 +182,7 @@ export class Flusher {
       size,
       progress,
     };
-    const summary = progress === undefined ? deletions.store(checkpoint.number, meta) : [];
+    const summary = progress === undefined ? deletions.store(checkpoint.number) : [];
     const timers = timerWrites(this.#manifest.meta.timers, meta.timers);
     return { manifest, writes: [...merged, ...added, ...deleted, ...summary, ...timers] };
   }

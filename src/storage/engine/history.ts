@@ -4,8 +4,8 @@
  *
  *   'f' offset (8)    length  revision  cluster time  size of what was superseded  [wall clock]
  *
- * Each field has 8 bytes. The wall clock is there from cluster level 5. One more record has the last
- * change that a limit has discarded early. Versions up to 0.6.0 ignore it.
+ * Each field has 8 bytes. Old spans lack the wall clock. One more record has the last
+ * change that a limit has discarded early.
  *
  *   'c'               cause  revision  wall clock
  */

@@ -3,9 +3,8 @@
  * its newest deletion. It may report a deletion where there was none, but never misses one. That
  * lets a watch resume from before the history (history-gap.ts).
  *
- * From cluster level 6, snapshots carry it, and it is stored whenever the manifest names a new
- * checkpoint. Startup finds the tombstones that were dropped since in that checkpoint, or replays
- * them.
+ * Snapshots carry it, and it is stored whenever the manifest names a new checkpoint. Startup finds
+ * the tombstones that were dropped since in that checkpoint, or replays them.
  *
  *   summary     since  per range: first key  last key  revision
  *   record 'd'  number of the checkpoint (8)  summary
@@ -14,8 +13,6 @@ import { ByteReader, written } from '../../kv/bytes.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
 import { compareKeys, type Key, MAX_KEY_BYTES } from '../../kv/key.ts';
 import { END_OF_KEYS, isSystemKey } from '../../kv/system-records.ts';
-import { type Level, levelOf } from '../../paxos/cluster-level.ts';
-import { OLD_DELETIONS } from '../../levels/gates.ts';
 import { missing } from '../../runtime/assert.ts';
 import { readUint64, UINT64_BYTES, writeUint64 } from '../database/bytes.ts';
 import type { Database, DatabaseWrite } from '../database/database.ts';
@@ -36,21 +33,17 @@ const RANGE_BYTES = 64;
 
 export class OldDeletions {
   readonly #maxBytes: number;
-  readonly #firstLevel: Level;
   /** Nothing is known of the deletions up to this revision. */
   #since = 0;
   #ranges: DeletedRange[] = [];
   /** The ranges of one key that were added since the last merge. */
   readonly #singles = new Map<Key, DeletedRange>();
   #bytes = 0;
-  /** Whether the summary has been in a record or a snapshot, which proves the cluster level. */
-  #wasStored = false;
   /** The checkpoint for which the stored summary is valid. */
   #storedFor: number | undefined;
 
-  constructor(maxBytes: number, firstLevel: Level) {
+  constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
-    this.#firstLevel = firstLevel;
   }
 
   /** Records a deletion that has left the history. */
@@ -87,10 +80,8 @@ export class OldDeletions {
     this.#bytes = ranges.reduce((sum, range) => sum + bytesOf(range), 0);
   }
 
-  /** The summary for the disk or a snapshot, or `undefined` if the cluster level is too low. */
-  encode({ membership }: StateMeta): Uint8Array | undefined {
-    const level = membership === undefined ? this.#firstLevel : levelOf(membership);
-    if (level < OLD_DELETIONS && !this.#wasStored) return undefined;
+  /** The summary for the disk or a snapshot. */
+  encode(): Uint8Array {
     return written((sink) => {
       sink.writeCount(this.#since);
       for (const { first, last, revision } of this.#ranges) {
@@ -111,7 +102,6 @@ export class OldDeletions {
       ranges.push({ first, last, revision: reader.readCount() });
     }
     this.#set(ranges);
-    this.#wasStored = true;
   }
 
   /** Reads the summary that was stored for this checkpoint, if any. Throws a `StorageError`. */
@@ -124,12 +114,10 @@ export class OldDeletions {
   }
 
   /** The writes that must be in one batch with a manifest that names this checkpoint. */
-  store(checkpoint: number, meta: StateMeta): readonly DatabaseWrite[] {
-    const summary = checkpoint === this.#storedFor ? undefined : this.encode(meta);
-    if (summary === undefined) return [];
+  store(checkpoint: number): readonly DatabaseWrite[] {
+    if (checkpoint === this.#storedFor) return [];
     this.#storedFor = checkpoint;
-    this.#wasStored = true;
-    const record = Buffer.concat([Buffer.alloc(UINT64_BYTES), summary]);
+    const record = Buffer.concat([Buffer.alloc(UINT64_BYTES), this.encode()]);
     writeUint64(record, checkpoint, 0);
     return [{ key: DELETIONS_KEY, value: sealRecord(DELETIONS_KEY, record) }];
   }

@@ -1,5 +1,4 @@
 /** Opens the engine in a database: truncates torn writes and rebuilds the index. */
-import { FIRST_LEVEL, type Level } from '../../paxos/cluster-level.ts';
 import type { Database } from '../database/database.ts';
 import { scanRange } from '../database/scans.ts';
 import { DamagedStateError } from '../database/storage-error.ts';
@@ -42,8 +41,6 @@ export interface EngineOptions {
   readonly pageEntries?: number;
   /** Size limit of the summary of old deletions (old-deletions.ts). */
   readonly deletionBytes?: number;
-  /** The cluster level that holds until the state has applied a membership change. */
-  readonly firstLevel?: Level | undefined;
 }
 
 /** Options for opening an engine. `source` is used only when a new state is created. */
@@ -58,13 +55,6 @@ const DEFAULTS = {
   workBytes: 4 * MIB,
   deletionBytes: 256 * 1024,
 } as const;
-
-/** Reports whether the engine is absent, partly imported or complete. Throws `StorageError`. */
-export function engineStatus(database: Pick<Database, 'get'>): 'none' | 'importing' | 'complete' {
-  const manifest = readManifest(database);
-  if (manifest === undefined) return 'none';
-  return manifest.progress === undefined ? 'complete' : 'importing';
-}
 
 /** Opens the engine. A database with no manifest and no files yields a new state at slot 0. */
 export function openEngine(
@@ -103,7 +93,7 @@ function* opening(database: Database, identity: StateIdentity, options: OpenOpti
     saltOf(manifest),
   );
   const index = new KeyIndex(options);
-  const deletions = new OldDeletions(limits.deletionBytes, options.firstLevel ?? FIRST_LEVEL);
+  const deletions = new OldDeletions(limits.deletionBytes);
   deletions.load(database, manifest.checkpoint.number, manifest.meta);
   yield* rebuildIndex({ index, segments, deletions }, manifest);
   yield* cutTornEnds(database, manifest, files);

@@ -1,15 +1,11 @@
 /** Imports a peer's engine snapshot. Each flush also stores the transfer's progress. */
-import { toError } from '../../runtime/errors.ts';
 import { assert } from '../../runtime/assert.ts';
-import { STATE_ENGINE } from '../../levels/gates.ts';
-import type { Level } from '../../paxos/cluster-level.ts';
 import type { Database, Entry, WriteDone } from '../database/database.ts';
 import { caught, DamagedStateError } from '../database/storage-error.ts';
-import type { SnapshotTotals } from '../state/snapshot-chunk.ts';
-import type { FinishDone, StagedState, StagingLock } from '../state/staged-state.ts';
+import type { StagingLock } from '../state/staging-lock.ts';
 import type { StateIdentity, StateMeta } from '../state/state-meta.ts';
 import { scrubWhole } from '../state/whole-scrub.ts';
-import { checkEntry, importChecked } from './engine-stream.ts';
+import { importChecked } from './engine-stream.ts';
 import type { Engine } from './engine.ts';
 import { type EngineOptions, openEngine } from './open-engine.ts';
 
@@ -17,11 +13,11 @@ export interface StagingOptions {
   readonly identity: StateIdentity;
   readonly lock: StagingLock;
   readonly engine?: EngineOptions | undefined;
-  /** Records the cluster level on disk, which locks out older releases. Throws on a disk error. */
-  readonly noteLevel: (level: Level) => void;
 }
 
-export class StagedEngine implements StagedState {
+export type FinishDone = (error: Error | undefined, isWhole: boolean) => void;
+
+export class StagedEngine {
   readonly #database: Database;
   readonly #options: StagingOptions;
   readonly #source: string;
@@ -34,10 +30,7 @@ export class StagedEngine implements StagedState {
     this.#options = options;
   }
 
-  check(entry: Entry): void {
-    checkEntry(entry);
-  }
-
+  /** Takes checked entries. With `progress`, they and all earlier ones are durable at `done`. */
   add(entries: readonly Entry[], progress: string | undefined, done: WriteDone): void {
     const end = this.#lock(done);
     this.#open((error, engine) => {
@@ -51,12 +44,8 @@ export class StagedEngine implements StagedState {
     });
   }
 
-  buffer(entries: readonly Entry[], done: WriteDone): void {
-    this.add(entries, undefined, done);
-  }
-
   /** Ends the import and verifies it. File lengths in the manifest reveal any data lost on disk. */
-  finish(meta: StateMeta, _totals: SnapshotTotals, done: FinishDone): void {
+  finish(meta: StateMeta, done: FinishDone): void {
     const engine = this.#engine;
     assert(engine !== undefined, 'the last chunk was added');
     if (engine.contentSum !== meta.contentSum) return done(undefined, false);
@@ -78,16 +67,10 @@ export class StagedEngine implements StagedState {
 
   #open(done: (error: Error | undefined, engine?: Engine) => void): void {
     if (this.#engine !== undefined) return done(undefined, this.#engine);
-    const { identity, noteLevel } = this.#options;
-    try {
-      noteLevel(STATE_ENGINE);
-    } catch (error) {
-      return done(toError(error));
-    }
     // No cache is needed: the staged state is reopened before it serves reads.
     openEngine(
       this.#database,
-      identity,
+      this.#options.identity,
       { ...this.#options.engine, cacheBytes: 0, source: this.#source },
       (error, engine) => {
         this.#engine = engine;

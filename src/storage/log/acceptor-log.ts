@@ -16,7 +16,6 @@
 import { Scratch } from '../../runtime/scratch.ts';
 import { assert } from '../../runtime/assert.ts';
 import { type Ballot, isAtLeast, type ReplicaId, ZERO_BALLOT } from '../../paxos/ballot.ts';
-import type { Level } from '../../paxos/cluster-level.ts';
 import type { EpochProposal, Slot } from '../../paxos/command.ts';
 import type { LogRecord } from '../../paxos/effects.ts';
 import type { Epoch, Incarnation } from '../../paxos/membership.ts';
@@ -137,14 +136,6 @@ export class AcceptorLog {
     this.#promised = position.promised;
     this.#unlistedUpTo = position.unlistedUpTo;
     this.#starts = new EpochStarts(position.starts);
-  }
-
-  /**
-   * Enables the record format of this cluster level. Call it only after the data directory locks
-   * out releases that do not support the level, which would report such records as corrupt.
-   */
-  useLevel(level: Level): void {
-    this.#seal.useLevel(level);
   }
 
   /** Sequence number of the last batch whose write was started. Batches are numbered from 1. */

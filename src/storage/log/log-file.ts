@@ -35,7 +35,7 @@ const headSchema = z.object({
   state: z.object({ revision: count, hash: z.string() }).optional(),
   /** The leader's wall clock and the cluster time at the request. Archives do not store them. */
   clock: z.object({ wallMs: count, clusterMs: count }).optional(),
-  /** The history that the slots belong to (lineage.ts), from cluster level 6 on. */
+  /** The history that the slots belong to (lineage.ts). Old files lack it. */
   runs: z
     .array(z.object({ slot: count, hash: count }))
     .readonly()

@@ -11,14 +11,12 @@
  * record's key and its content. So a record from another log, or under the wrong key, counts as
  * damaged just like one with a flipped bit.
  *
- * Below cluster level 4 the checksum is the first half of a SHA-256. From then on it is an XXH64,
- * followed by `XXH64_MARK`. So each record identifies its algorithm, and one log may mix both.
+ * The checksum is an XXH64, followed by `XXH64_MARK`. An old record has the first half of a SHA-256
+ * instead, and one log may have both kinds.
  */
 import { hash } from 'node:crypto';
 import { allocateNew, oneAtATime } from '../../runtime/scratch.ts';
 import type { Ballot, ReplicaId } from '../../paxos/ballot.ts';
-import { XXH64_CHECKSUMS } from '../../levels/gates.ts';
-import type { Level } from '../../paxos/cluster-level.ts';
 import type { Command, EpochProposal, Slot } from '../../paxos/command.ts';
 import type { Epoch, Incarnation } from '../../paxos/membership.ts';
 import { unreachable } from '../../runtime/assert.ts';
@@ -126,7 +124,6 @@ export function readBallot(bytes: Buffer, at: number): Ballot {
 export class LogSeal {
   readonly #identity: Buffer;
   readonly #allocateForCheck = oneAtATime();
-  #checksum = sha256Checksum;
 
   constructor(identity: LogIdentity) {
     const replica = Buffer.alloc(UINT32_BYTES);
@@ -139,11 +136,6 @@ export class LogSeal {
     ]);
   }
 
-  /** Switches new log records to the checksum format of this cluster level. */
-  useLevel(level: Level): void {
-    if (level >= XXH64_CHECKSUMS) this.#checksum = xxh64Checksum;
-  }
-
   /** Builds a checksummed record of `bytes` bytes in total. `write` fills in the payload. */
   seal(key: Buffer, bytes: number, write: (value: Buffer) => void, allocate = allocateNew): Buffer {
     const bound = this.#identity.length + key.length;
@@ -154,7 +146,7 @@ export class LogSeal {
     const from = room + CHECKSUM_BYTES - bound;
     this.#identity.copy(whole, from);
     key.copy(whole, from + this.#identity.length);
-    value.write(this.#checksum(whole.subarray(from)), 0, CHECKSUM_BYTES, 'latin1');
+    value.write(xxh64Checksum(whole.subarray(from)), 0, CHECKSUM_BYTES, 'latin1');
     return value;
   }
 

@@ -8,7 +8,7 @@
  *   8    the batch's sequence number, 8 bytes, big-endian
  *   16   16 bytes of SHA-256 over the data directory's id and the preceding bytes
  *
- * A `ChosenMark` follows, with a checksum of its own. Versions up to 0.7.0 ignore it.
+ * A `ChosenMark` follows, with a checksum of its own. Old files lack it.
  *
  * Writes run in a worker thread, one at a time with a pause after each, so the cost under load is
  * not noticeable. Only the latest number that arrived meanwhile is written next. A killed process

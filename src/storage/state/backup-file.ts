@@ -29,8 +29,8 @@ export interface BackupHead {
 
 const FORMAT = 'synod-backup';
 /**
- * The first backup format version, and the only one that 0.1.0 supports. Each cluster level has its
- * own, because an older server would report a newer state as corrupt.
+ * The first backup format version. Each cluster level has its own, because an older server would
+ * report a newer state as corrupt.
  */
 const FIRST_VERSION = 2;
 const NEWEST_VERSION = versionOf(NEWEST_LEVEL);

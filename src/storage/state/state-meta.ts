@@ -48,7 +48,7 @@ export interface StateMeta {
   readonly oldestRevision: number;
   /** Total size of the superseded items that are kept. */
   readonly historyBytes: number;
-  /** Sum of the digests of all current items: 16 hex digits, or 32 in the legacy store. */
+  /** Sum of the digests of all current items: 16 hex digits, or 32 in an old backup. */
   readonly contentSum: string;
   /**
    * The slot at which this state was installed from a peer, or 0. The log need not have the slots
@@ -57,13 +57,13 @@ export interface StateMeta {
   readonly base: Slot;
   /** Writes to system keys that are deferred until the next revision. Absent if there are none. */
   readonly waiting?: WaitingWrites;
-  /** The chained hash of the applied slots, from cluster level 6 on. */
+  /** The chained hash of the applied slots. An old state has none. */
   readonly lineage?: StoredLineage | undefined;
   /** The checksum of the leases' timers. Absent if there are none. */
   readonly timerSum?: number | undefined;
   /**
-   * The timers themselves. A legacy store has them in its meta record. An engine keeps them apart,
-   * so they are absent here until `withTimers` has added them.
+   * The timers themselves. An engine keeps them apart from its meta record, so they are absent here
+   * until `withTimers` has added them.
    */
   readonly timers?: LeaseTimers | undefined;
 }
@@ -178,10 +178,7 @@ function waitingAfter(
   return { answers: (before?.answers ?? 0) + noted.answers, sum: sum.hex, writes };
 }
 
-/**
- * Encodes a system key for the checksum of deferred writes. It uses the legacy store's key format,
- * so that migrating to the engine does not change that checksum.
- */
+/** Encodes a system key for the checksum of deferred writes, which stored states depend on. */
 function summedKey(key: Key): Buffer {
   return Buffer.from(`j${unprefixed(key).replaceAll('\0', '\0\xff')}\0\x01\xff`, 'latin1');
 }

@@ -9,17 +9,8 @@ export interface StateOptions {
   readonly historyRevisions?: number;
   /** Maximum size of the superseded items kept. */
   readonly historyBytes?: number;
-  /** Maximum changes pruned from the history per flush. Large flushes get a higher limit. */
-  readonly historyDeletions?: number;
-  /** Soft size limit of a legacy store record that lists a flush's changes (change-list.ts). */
-  readonly changeListBytes?: number;
   /** A slot with more writes than this is applied in steps. */
   readonly joinedWrites?: number;
-  /**
-   * Record size from which an item is split into two records (long-items.ts). Called at each flush,
-   * so a new cluster level can change it. By default no item is split.
-   */
-  readonly longBytes?: () => number;
 }
 
 export function withDefaults(options: StateOptions): Required<StateOptions> {
@@ -29,10 +20,7 @@ export function withDefaults(options: StateOptions): Required<StateOptions> {
     historyMs: options.historyMs ?? 5 * 60 * 1000,
     historyRevisions: options.historyRevisions ?? 10_000_000,
     historyBytes: options.historyBytes ?? 1024 * 1024 * 1024,
-    historyDeletions: options.historyDeletions ?? 2000,
-    changeListBytes: options.changeListBytes ?? 256 * 1024,
     joinedWrites: options.joinedWrites ?? 1_000,
-    longBytes: options.longBytes ?? (() => Number.POSITIVE_INFINITY),
   };
 }
 

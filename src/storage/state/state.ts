@@ -1,6 +1,6 @@
 /**
  * The key-value state with its history, as the rest of the server sees it. The engine (../engine)
- * and the legacy store (../legacy-store) implement it.
+ * implements it.
  *
  * `apply` changes only memory. `flush` makes everything that was applied durable, together with the
  * slot that the state has reached. After a crash the state therefore matches a prefix of the log,
@@ -89,32 +89,25 @@ export interface State {
   readonly waiting: DeferredWrites;
   /** When the leases end. Unlike items, they have no older versions. */
   readonly timers: LeaseTimers;
-  /**
-   * A hash of the whole applied state. Equal on all replicas that have applied the same slots to
-   * the same kind of state. The engine's has 16 hexadecimal digits, the legacy store's 32.
-   */
+  /** A hash of the whole state. Equal on all replicas that have applied the same slots. */
   readonly hash: string;
-  /** Key count and byte size. In a legacy store, `undefined` until the first scrub ends. */
-  readonly size: Size | undefined;
+  /** Key count and byte size. */
+  readonly size: Size;
   /** Size of the superseded items that are kept, as of the last flush. */
   readonly historyBytes: number;
   /** Approximate memory that the next flush will free. */
   readonly pendingBytes: number;
-  /** Key index statistics by key range. Absent in the legacy store. */
-  readonly index?: IndexUsage | undefined;
-  /** Memory used by the key index and the timers. 0 in the legacy store, which has none. */
+  /** Key index statistics by key range. */
+  readonly index: IndexUsage;
+  /** Memory used by the key index and the timers. */
   readonly memoryBytes: number;
-  /** Multiplier on `flushBytes` (replica/limits.ts), the pending size that triggers a flush. */
-  readonly flushFactor: number;
   /** Whether background work needs more flushes even if no slot is applied. */
   readonly hasPendingWork: boolean;
   readonly flushing: boolean;
-  /** Migration status. Present while this is a legacy store that migrates at cluster level 4. */
-  readonly migration?: MigrationStatus | undefined;
-  /** Frees disk space and memory on demand. Absent in the legacy store. */
-  readonly reclaimer?: SpaceReclaimer | undefined;
-  /** Converts between revisions and wall-clock time. Absent in the legacy store. */
-  readonly timeline?: Timeline | undefined;
+  /** Frees disk space and memory on demand. */
+  readonly reclaimer: SpaceReclaimer;
+  /** Converts between revisions and wall-clock time. */
+  readonly timeline: Timeline;
 
   /** The newest revision whose history is gone, or is at least halfway to being discarded. */
   agingRevision(nowMs: number): number;
@@ -122,7 +115,7 @@ export interface State {
   item(key: Key): Item | undefined;
   /** Like `item`, but may read the value only when it is used (kv/item.ts). */
   itemToReplace(key: Key): Item | undefined;
-  /** Whether the key is live in the in-memory index. Always false in a legacy store. */
+  /** Whether the key is live in the in-memory index. */
   hasKeyInIndex(key: Key): boolean;
   /** Size of the key's newest record according to the index, or 0 if the key is not indexed. */
   recordBytes(key: Key): number;
@@ -143,7 +136,7 @@ export interface State {
   changes(query: ChangesQuery, done: ChangesDone): void;
   /** The history of a key, newest first. */
   keyHistory(query: KeyHistoryQuery, done: KeyHistoryDone): void;
-  /** Who made these revisions, as far as the history knows. The legacy store never does. */
+  /** Who made these revisions, as far as the history knows. */
   authors(query: AuthorsQuery, done: AuthorsDone): void;
 
   apply(change: StateChange): void;
@@ -160,18 +153,6 @@ export interface State {
   openScrub(watchScan?: WatchScan): ScrubPass | undefined;
 }
 
-export interface MigrationStatus {
-  /** Disk and memory that the migration needs, or `undefined` until the keys are counted. */
-  readonly needs: Capacity | undefined;
-  /** The migration's needs or progress, as a sentence for the operator. */
-  readonly report: string;
-}
-
-export interface Capacity {
-  readonly diskBytes: number;
-  readonly memoryBytes: number;
-}
-
 /** One scrub pass, which verifies the whole durable state incrementally. */
 export interface ScrubPass {
   /** Verifies about `maxBytes` more. Fails with `DamagedStateError` on damaged or missing data. */
@@ -184,7 +165,7 @@ export interface ScrubPiece {
   readonly isLast: boolean;
 }
 
-/** The number of client keys, and the total bytes of keys and items. May be negative in a delta. */
+/** The number of client keys, and the total bytes of keys and items. */
 export interface Size {
   keys: number;
   bytes: number;
@@ -200,7 +181,7 @@ export interface StateChange {
   readonly wallMs?: number;
   /** The ballot below which later write batches are skipped (`StateMeta`). Absent if unchanged. */
   readonly ballot?: Ballot;
-  /** The chained hash up to this slot. Absent below cluster level 6, and in a restore. */
+  /** The chained hash up to this slot. Absent in an old slot, and in a restore. */
   readonly lineage?: StoredLineage | undefined;
   /** The new membership, if the slot holds a stop (reconfiguration) command. */
   readonly membership?: Membership;
@@ -296,14 +277,14 @@ export function bytesOf(changes: readonly ChangedItem[]): number {
 
 /**
  * Lets a read of changes begin before the oldest revision, if the state can prove that the result
- * lacks no change, or no delete (engine/history-gap.ts). The legacy store never can.
+ * lacks no change, or no delete (engine/history-gap.ts).
  */
 export type Resumption = 'withAllChanges' | 'withAllDeletes';
 
 export interface ChangesQuery {
   /** Only changes of higher revisions are returned. */
   readonly after: number;
-  /** The last revision that the caller needs. The legacy store may return later ones too. */
+  /** The last revision that the caller needs. */
   readonly upTo?: number;
   readonly range: KeyRange;
   /** Whether to include the items that the keys held before. */

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { MAX_MEMBERS } from '../../paxos/membership.ts';
 import type { Probed } from '../membership-request.ts';
-import { ETCD_URL_PATH, MIGRATION_CAPACITY_PATH, PROBE_PATH, REPORT_PATH } from '../routes.ts';
+import { ETCD_URL_PATH, PROBE_PATH, REPORT_PATH } from '../routes.ts';
 import { PROBE_TYPE } from './messages.ts';
 import { REPORT, type Report } from './report-schema.ts';
 import { type RequestKind, requestParser, responseParser } from './request-kind.ts';
@@ -33,19 +33,6 @@ export interface EtcdUrl {
   readonly others?: readonly MemberEtcdUrl[] | undefined;
 }
 
-const CAPACITY = z.strictObject({ diskBytes: COUNT, memoryBytes: COUNT });
-
-export interface MigrationCapacity {
-  readonly room: z.infer<typeof CAPACITY>;
-  /**
-   * Disk and memory needed for the storage migration. `null` until the member has counted its keys,
-   * and again after it has migrated.
-   */
-  readonly needs: z.infer<typeof CAPACITY> | null;
-  /** Size of the member's state on disk when it started. */
-  readonly stateBytes: number;
-}
-
 const NO_FIELDS = z.strictObject({}).transform(() => undefined);
 
 /** Asks a prospective member for its identity. Allowed between replicas of any cluster or none. */
@@ -66,18 +53,6 @@ export const ETCD_URL = question<EtcdUrl>(
   ETCD_URL_PATH,
   'etcdUrl',
   variant('etcdUrl', { url: CLIENT_URL.nullable(), others: MEMBER_ETCD_URLS.optional() }).transform(
-    withoutType,
-  ),
-);
-
-/**
- * Asks whether a member has enough disk and memory to migrate to the on-disk storage engine.
- * Versions before cluster level 4 lack this route.
- */
-export const MIGRATION_CAPACITY = question<MigrationCapacity>(
-  MIGRATION_CAPACITY_PATH,
-  'moveRoom',
-  variant('moveRoom', { room: CAPACITY, needs: CAPACITY.nullable(), stateBytes: COUNT }).transform(
     withoutType,
   ),
 );

@@ -31,6 +31,12 @@ export const CHINESE: Readonly<Record<NoticeCode, string>> = {
     '状态数据止于槽位 {slot}，但日志从槽位 {floor} 之后才开始；正在从其他副本获取状态数据',
 
   // Not ready: while it runs.
+  conversion_needs_room:
+    '转换旧格式的数据需要 {diskMiB} MiB 磁盘空间和 {memoryMiB} MiB 键内存，但目前只有 {spareDiskMiB} MiB 和 {keyMemoryMiB} MiB。数据未作任何改动。请释放磁盘空间，或增加内存后重启',
+  upgrade_waits:
+    '集群版本太旧，无法滚动升级。副本 {replicas} 中还需有 {missing} 个能以 {version} 版本启动，在此之前本副本不会改动数据。可以停止所有副本，再全部以此版本启动，服务会暂停；若不能暂停，请在本机重新启动旧版本，先升级到 0.8.0，运行 "synod upgrade finish"，并等待迁移全部结束',
+  converting: '正在转换旧格式的数据：已完成 {percent}%',
+  raising_level: '集群仍处于旧的级别 {level}，下一任领导者会提升级别',
   removed: '自纪元 {epoch} 起已被移出集群；其他副本在该纪元选出领导者后，即可将其关闭',
   suspect:
     '数据可疑：{cause}；投票记录可能丢失，已暂停投票。领导者与其余副本形成多数派后，该副本会自动重新加入',
@@ -52,7 +58,6 @@ export const CHINESE: Readonly<Record<NoticeCode, string>> = {
     '升级尚未完成：所有副本均已更新到新版本，但集群尚未启用新功能（当前级别 {level}，最新级别 {newest}）',
   upgrade_blocked:
     '升级尚未完成（当前级别 {level}，最新级别 {newest}）。{cause}，然后运行“synod upgrade finish”',
-  state_migration: '状态数据尚未迁移到新格式：{detail}',
   read_lease_missing:
     '副本 {replica} 长时间未持有读租约，每次切换领导者时都可能阻塞写入。请确认其正在运行，且磁盘和网络延迟远小于租约时长',
   state_differs: '状态数据与副本 {replicas} 不一致（槽位 {slots}）',
@@ -171,11 +176,6 @@ export const CHINESE: Readonly<Record<NoticeCode, string>> = {
   already_leader: '副本 {replica} 已经是领导者',
   successor_unreachable: '当前副本无法连接副本 {replica}，切换可能失败',
   member_down: '副本 {replica} 无响应。请启动它，或将其从成员列表中删除',
-  migration_needs:
-    '每个副本都会将状态数据迁移到新格式，需要 {diskBytes} 字节的磁盘空间和 {memoryBytes} 字节的内存',
-  migration_needs_unknown:
-    '各副本启动后都还未统计键的数量；迁移所需的磁盘空间和内存稍后会写入各自的日志',
-  migration_awaits_disk: '副本 {replica} 的磁盘空间不足，将在空间充足后迁移',
 
   // Refusals of a change of members or leader.
   member_silent:
@@ -206,10 +206,6 @@ export const CHINESE: Readonly<Record<NoticeCode, string>> = {
   upgrade_needed: '该操作需要集群达到级别 {level}。请先用“synod upgrade finish”完成升级',
   versions_unknown: '副本 {replicas} 无响应，无法确认其版本。请启动它，或将其移出集群',
   versions_too_old: '副本 {replicas} 的版本为 {versions}，请先升级到 {neededVersion} 或更高版本',
-  capacity_unknown: '副本 {replica} 未报告剩余容量，请重试',
-  keys_uncounted: '各副本启动后都还未统计键的数量，无法判断内存是否足够。请稍后重试',
-  migration_lacks_memory:
-    '迁移状态数据需要 {memoryBytes} 字节的内存，而副本 {replicas} 的内存不足。请增加内存（limits.memoryBytes），或删除部分键',
   read_lease_too_short: '{lengthMs} 毫秒的读租约过短，至少需要 {minMs} 毫秒',
   read_lease_too_long:
     '{lengthMs} 毫秒的读租约超过了 {maxMs} 毫秒的上限，该成员故障时可能导致所有写入超时。请缩短租约，或调高 timing.requestMs',

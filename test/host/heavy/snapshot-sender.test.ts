@@ -4,105 +4,37 @@ import { DEFAULT_REPLICA_LIMITS } from '../../../src/replica/limits.ts';
 import { SnapshotSender } from '../../../src/host/snapshots/snapshot-sender.ts';
 import { VirtualTime } from '../../harness/simulator/time/virtual-time.ts';
 import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
-import type { WatchScan } from '../../../src/storage/database/scans.ts';
 import type { SnapshotResponse } from '../../../src/transport/network.ts';
 import { flush, openState } from '../../storage/calls.ts';
 import { IDENTITY, put } from '../../storage/records.ts';
-import { openKind } from '../../storage/state-kinds.ts';
 
-const unwatched = (): void => undefined;
-
-test.each([
-  { name: 'although many short scans must skip newer keys', newer: 15, ms: 10 },
-  { name: 'although one scan must skip many deleted keys', newer: 0, ms: 3_000 },
-])('a state is sent completely $name', async ({ newer, ms }) => {
+test('a receiver is refused if the read hangs, however short `idleMs` is', async () => {
   const time = new VirtualTime();
   const database = new MemoryDatabase();
-  const scan = database.scan.bind(database);
-  let scanMs = 0;
-  database.scan = (range, done) => {
-    if (scanMs === 0) scan(range, done);
-    else time.after(scanMs, () => scan(range, done));
-  };
   const store = await openState(database, IDENTITY, {});
-  let revision = 0;
-  const write = async (count: number): Promise<void> => {
-    const revisions = Array.from({ length: count }, () => {
-      revision += 1;
-      return put(`log/${`${revision}`.padStart(9, '0')}`, 'x', revision);
-    });
-    store.apply({ slot: store.appliedUpTo + 1, timeMs: revision, revisions });
-    await flush(store);
-  };
-  await write(1);
-  let watch: WatchScan | undefined;
-  const view = store.openView(() => watch?.() ?? unwatched);
-  for (let at = 0; at < newer; at += 1) await write(10_000);
-  scanMs = ms;
+  store.apply({ slot: 1, timeMs: 1, revisions: [put('a', 'x', 1)] });
+  await flush(store);
+  database.defer = () => undefined;
   const sender = new SnapshotSender({
-    openView: (watchScan) => {
-      watch = watchScan;
-      return view;
-    },
+    openView: (watchScan) => store.openView(watchScan),
     watchDisk: () => () => undefined,
     clock: time,
-    limits: DEFAULT_REPLICA_LIMITS.snapshots,
+    limits: { ...DEFAULT_REPLICA_LIMITS.snapshots, idleMs: 100 },
     drawId: () => '7'.repeat(32),
     onSent: () => undefined,
     onSending: () => undefined,
     onFatal: (error) => expect.fail(error.message),
   });
   const answers: (SnapshotResponse | undefined)[] = [];
-  const request = {
-    epoch: 1,
-    above: 0,
-    id: '',
-    index: 0,
-    after: new Uint8Array(0),
-    maxBytes: 9_999,
-  };
+  const request = { epoch: 1, above: 0, id: '', index: 0, after: new Uint8Array(0), maxBytes: 9 };
   sender.serve(2, request, (answer) => answers.push(answer));
-  while (answers.length === 0) {
-    time.after(10, () => sender.tick());
+  // The caller stops ticking once nothing is being sent.
+  while (answers.length === 0 && sender.sent.length > 0 && time.nowMs() < 10_000) {
+    time.after(100, () => sender.tick());
     time.step();
-    await Promise.resolve();
   }
-  expect(answers).toMatchObject([{ type: 'snapshotChunk', totals: {} }]);
+  expect(answers).toEqual([undefined]);
 });
-
-test.each([
-  ['in a scan', 'the old state', 'scan'],
-  ['before its first scan', 'the engine', 'defer'],
-] as const)(
-  'a receiver is refused if the read hangs %s, however short `idleMs` is',
-  async (_, kind, hung) => {
-    const time = new VirtualTime();
-    const database = new MemoryDatabase();
-    const store = await openKind(kind, database, IDENTITY, {});
-    store.apply({ slot: 1, timeMs: 1, revisions: [put('a', 'x', 1)] });
-    await flush(store);
-    database[hung] = () => undefined;
-    const sender = new SnapshotSender({
-      openView: (watchScan) => store.openView(watchScan),
-      watchDisk: () => () => undefined,
-      clock: time,
-      limits: { ...DEFAULT_REPLICA_LIMITS.snapshots, idleMs: 100 },
-      drawId: () => '7'.repeat(32),
-      onSent: () => undefined,
-      onSending: () => undefined,
-      onFatal: (error) => expect.fail(error.message),
-    });
-    const answers: (SnapshotResponse | undefined)[] = [];
-    const request = { epoch: 1, above: 0, id: '', index: 0, after: new Uint8Array(0), maxBytes: 9 };
-    sender.serve(2, request, (answer) => answers.push(answer));
-    // The caller stops ticking once nothing is being sent.
-    while (answers.length === 0 && sender.sent.length > 0 && time.nowMs() < 10_000) {
-      time.after(100, () => sender.tick());
-      time.step();
-    }
-    expect(answers).toEqual([undefined]);
-  },
-);
 
 /** A sender whose first chunk takes `readMs`, on a disk that is slow but does not hang. */
 async function slowSender(readMs: number) {

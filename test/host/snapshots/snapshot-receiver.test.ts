@@ -9,7 +9,7 @@ import {
   type StagingArea,
 } from '../../../src/host/snapshots/snapshot-receiver.ts';
 import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
-import { StagingLock } from '../../../src/storage/state/staged-state.ts';
+import { StagingLock } from '../../../src/storage/state/staging-lock.ts';
 import type { Network } from '../../../src/transport/network.ts';
 
 const UNREADABLE = new Error('IO error: 000005.ldb: Input/output error');
@@ -29,7 +29,6 @@ function receiverOf(open: StagingArea['open']) {
     epoch: 1,
     identity: { clusterId: 'c'.repeat(32), replicaId: 1, incarnation: 'a'.repeat(32) },
     lock: new StagingLock(),
-    noteLevel: none,
     network: {
       send: none,
       fetchChosen: none,

@@ -392,7 +392,8 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
     },
     200: { prepare: twice },
     409: {
-      prepare: (replica) => void vi.spyOn(replica.store, 'index', 'get').mockReturnValue(undefined),
+      prepare: (replica) =>
+        void vi.spyOn(replica.store, 'index', 'get').mockReturnValue(undefined as never),
     },
     410: { prepare: compacted },
   },

@@ -44,6 +44,11 @@ class MapStore implements AppliedStore {
   readonly waiting = NO_DEFERRED_WRITES;
   timers = NO_TIMERS;
   readonly items = new Map<Key, Item>();
+  readonly index = {
+    count: (start: Key, end: Key | undefined): number =>
+      [...this.items.keys()].filter((key) => key >= start && (end === undefined || key < end))
+        .length,
+  };
   readonly changes: Parameters<AppliedStore['applySteps']>[0][] = [];
   /** Ends the scans and loads that were started. */
   readonly scans: (() => void)[] = [];
@@ -661,16 +666,6 @@ describe('a hung disk is noticed', () => {
     bench.settle();
     expect(bench.waits).toBe(0);
     expect(bench.applied).toEqual([1]);
-  });
-
-  test('with a timer that restarts whenever a migration makes progress', () => {
-    const bench = new Bench();
-    bench.push(1, put('a'));
-    for (const excess of [2, 2, 1, 1]) {
-      bench.store.pendingBytes = LIMITS.unflushedBytes + excess;
-      bench.applier.run();
-    }
-    expect([bench.begunWaits, bench.waits]).toEqual([2, 1]);
   });
 });
 

@@ -5,7 +5,7 @@ import { livingLease } from '../../../src/kv/leases/lease-draft.ts';
 import { DamagedStateError } from '../../../src/storage/database/storage-error.ts';
 import { fillState, flushState } from '../../../src/storage/directory/new-state.ts';
 import { flawsOf } from '../../../src/storage/directory/state-repair.ts';
-import { ItemStream } from '../../../src/storage/state/item-stream.ts';
+import { ItemStream } from '../../../src/recovery/item-stream.ts';
 import { salvageState } from '../../../src/recovery/salvaged-state.ts';
 import { storedMeta } from '../../../src/recovery/surviving-state.ts';
 import type { Entry } from '../../../src/storage/database/database.ts';

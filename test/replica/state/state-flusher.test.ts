@@ -27,7 +27,6 @@ class Bench extends LoopBench {
     pendingBytes: 0,
     flushing: false,
     hasPendingWork: false,
-    flushFactor: 1,
     flush: (done: (error: Error | undefined) => void): void => {
       this.flushes += 1;
       this.store.flushing = true;
@@ -53,6 +52,7 @@ class Bench extends LoopBench {
         timeMs: 0,
         ballot: { round: 1, leader: 1 },
         pendingBytes: 0,
+        index: { count: () => 0 },
         epoch: { membership: undefined },
         waiting: NO_DEFERRED_WRITES,
         timers: NO_TIMERS,
@@ -138,7 +138,7 @@ test("under load, the store's factor applies to the time", () => {
   const bench = new Bench();
   bench.apply();
   bench.endDiskWork();
-  Object.assign(bench.store, { flushFactor: 10, durablyApplied: 1, appliedUpTo: 2 });
+  Object.assign(bench.store, { durablyApplied: 1, appliedUpTo: 2 });
   bench.nowMs = 999;
   bench.flusher.run();
   expect(bench.flushes).toBe(0);
@@ -152,7 +152,7 @@ test.each([
   ['a flush that a backup waits for', 1, 2],
 ])('the factor does not delay %s', (_, durablyApplied, awaited) => {
   const bench = new Bench();
-  Object.assign(bench.store, { flushFactor: 10, durablyApplied, appliedUpTo: 2 });
+  Object.assign(bench.store, { durablyApplied, appliedUpTo: 2 });
   bench.flusher.expedite(awaited);
   bench.nowMs = 100;
   bench.flusher.run();
@@ -163,7 +163,7 @@ test('once the writes have stopped, the factor no longer delays the flush', () =
   const bench = new Bench();
   bench.apply();
   bench.endDiskWork();
-  Object.assign(bench.store, { flushFactor: 10, durablyApplied: 1, appliedUpTo: 2 });
+  Object.assign(bench.store, { durablyApplied: 1, appliedUpTo: 2 });
   bench.flusher.run();
   bench.nowMs = 100;
   bench.flusher.run();
@@ -191,7 +191,7 @@ test('a few slots wait until the oldest is five seconds old', () => {
 });
 
 test.each<[string, (bench: Bench) => unknown]>([
-  ['enough bytes', ({ store }) => (store.pendingBytes = 1_000)],
+  ['enough bytes', ({ store }) => (store.pendingBytes = 10_000)],
   ['many slots', ({ store }) => (store.appliedUpTo = 65)],
   ['background work', ({ store }) => (store.hasPendingWork = true)],
   ['a backup', ({ flusher }) => flusher.expedite(2)],

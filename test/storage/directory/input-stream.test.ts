@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { inputStream } from '../../../src/storage/directory/input-stream.ts';
+import { inputStream } from '../../../src/recovery/input-stream.ts';
 import { folder } from '../../recovery/directories.ts';
 
 function read(content: string | Uint8Array): Promise<string> {

@@ -3,33 +3,33 @@ import path from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { systemItem, systemKey } from '../../../src/kv/system-records.ts';
 import type { Entry } from '../../../src/storage/database/database.ts';
-import { inputStream } from '../../../src/storage/directory/input-stream.ts';
-import { checkBackup } from '../../../src/storage/state/backup-streams.ts';
-import { restoreBackup } from '../../../src/storage/directory/restore-backup.ts';
+import { inputStream } from '../../../src/recovery/input-stream.ts';
+import { checkBackup } from '../../../src/recovery/backup-streams.ts';
+import { restoreBackup } from '../../../src/recovery/restore-backup.ts';
 import { BackupWriter } from '../../../src/storage/state/backup-file.ts';
 import { ContentSum } from '../../../src/storage/state/content-sum.ts';
 import { EMPTY_META, writeMeta } from '../../../src/storage/state/state-meta.ts';
+import { currentKey, isCurrentItem } from '../../../src/upgrade/legacy-store/records.ts';
 import {
-  currentKey,
-  isCurrentItem,
-  sealItem,
+  legacyRecordsOf,
+  sealedItem,
   supersededKey,
-} from '../../../src/storage/legacy-store/state-records.ts';
+} from '../../harness/memory-storage/legacy-writer.ts';
+import { NEWEST_LEVEL } from '../../../src/paxos/cluster-level.ts';
 import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
-import { engineStatus } from '../../../src/storage/engine/open-engine.ts';
 import { folder, withDirectory } from '../../recovery/directories.ts';
-import { flush, openState } from '../calls.ts';
+import { finished, flush, openState } from '../calls.ts';
 import { IDENTITY, put, textOf } from '../records.ts';
-import { KINDS, openKind } from '../state-kinds.ts';
+import { engineStatus, KINDS } from '../state-kinds.ts';
 
 const HEAD = { clusterId: 'c'.repeat(32), epoch: 3, slot: 90, revision: 80 };
 
 /** The value of each record of a key is sealed with the key of the current one. */
 function recordsOf(key: string): readonly Entry[] {
   const current = currentKey(key);
-  const value = sealItem(current, systemItem(undefined, Buffer.from('value'), 1));
+  const value = sealedItem(key, systemItem(undefined, Buffer.from('value'), 1));
   return [
-    [supersededKey(current, 7), value],
+    [supersededKey(key, 7), value],
     [current, value],
   ];
 }
@@ -66,11 +66,13 @@ function restore(entries: readonly Entry[], dataDir: string) {
 describe.each(KINDS)('a backup of %s', (kind) => {
   /** Key `a` has a history, and `b` was deleted. */
   async function entriesOf(): Promise<readonly Entry[]> {
-    const state = await openKind(kind, new MemoryDatabase(), IDENTITY);
+    const database = new MemoryDatabase();
+    const state = await openState(database, IDENTITY);
     const revisions = ['a', 'b', 'c', 'a'].map((key, at) => put(key, `${key} ${at}`, at + 1));
     revisions.push({ revision: 5, writes: [{ key: 'b', item: undefined }] });
     state.apply({ slot: 1, timeMs: 1, revisions });
     await flush(state);
+    if (kind === 'the old state') return finished(database, legacyRecordsOf(state));
     return new Promise((resolve) => {
       state.openView(undefined, 'items')?.read(undefined, 1e6, (_, part) => resolve(part.entries));
     });
@@ -79,7 +81,7 @@ describe.each(KINDS)('a backup of %s', (kind) => {
   test('becomes an engine at the newest level, with the current items and no history', async () => {
     const dataDir = path.join(folder(), 'new');
     const { keys, membership, revision } = await restore(await entriesOf(), dataDir);
-    expect([keys, membership.level]).toEqual([2, 8]);
+    expect([keys, membership.level]).toEqual([2, NEWEST_LEVEL]);
     await withDirectory(dataDir, 7, async ({ incarnation, state }) => {
       expect(engineStatus(state)).toBe('complete');
       const store = await openState(state, {

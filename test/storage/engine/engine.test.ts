@@ -3,11 +3,7 @@ import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts'
 import { DamagedStateError } from '../../../src/storage/database/storage-error.ts';
 import { Contents } from '../../../src/storage/engine/contents.ts';
 import { MANIFEST_KEY } from '../../../src/storage/engine/manifest.ts';
-import {
-  discardEngine,
-  engineStatus,
-  openEngine,
-} from '../../../src/storage/engine/open-engine.ts';
+import { discardEngine, openEngine } from '../../../src/storage/engine/open-engine.ts';
 import type { Changes, State } from '../../../src/storage/state/state.ts';
 import { EMPTY_META } from '../../../src/storage/state/state-meta.ts';
 import { KeyIndex } from '../../../src/storage/engine/index/key-index.ts';
@@ -15,6 +11,7 @@ import { scanRange } from '../../../src/storage/database/scans.ts';
 import { SPAN_KEYS } from '../../../src/storage/engine/history.ts';
 import { flush, page, write as writeRecords } from '../calls.ts';
 import { IDENTITY, textOf } from '../records.ts';
+import { engineStatus } from '../state-kinds.ts';
 import { called, open, scrub, settle, write } from './engines.ts';
 
 const ALL = { start: '', end: undefined };

@@ -12,7 +12,7 @@ import {
 } from '../../../src/storage/engine/manifest.ts';
 import { StagedEngine } from '../../../src/storage/engine/staged-engine.ts';
 import { runNow } from '../../../src/storage/engine/task.ts';
-import { StagingLock } from '../../../src/storage/state/staged-state.ts';
+import { StagingLock } from '../../../src/storage/state/staging-lock.ts';
 import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import { page, write as writeRecords } from '../calls.ts';
 import { IDENTITY, textOf } from '../records.ts';
@@ -58,20 +58,13 @@ describe('an exported state', () => {
     expect(() => a && b && checkEntry([a[0], b[1]])).toThrow(/wrong key/);
   });
 
-  test.each([
-    ['an unknown record', () => undefined, /damaged/],
-    ['a level that cannot be stored', () => expect.fail('read-only disk'), /read-only disk/],
-  ])('is not imported with %s, and releases its lock', async (_, noteLevel, message) => {
+  test('is not imported with an unknown record, and releases its lock', async () => {
     const lock = new StagingLock();
     const release = vi.fn<() => void>();
     vi.spyOn(lock, 'take').mockReturnValue(release);
-    const staged = new StagedEngine(
-      new MemoryDatabase(),
-      { identity: IDENTITY, lock, noteLevel },
-      'peer',
-    );
+    const staged = new StagedEngine(new MemoryDatabase(), { identity: IDENTITY, lock }, 'peer');
     const entry = [Buffer.from('z'), Buffer.of()] as const;
-    await expect(called((done) => staged.buffer([entry], done))).rejects.toThrow(message);
+    await expect(called((done) => staged.add([entry], undefined, done))).rejects.toThrow(/damaged/);
     expect(release).toHaveBeenCalledOnce();
   });
 });

@@ -6,9 +6,9 @@ import type { EngineOptions } from '../../../src/storage/engine/open-engine.ts';
 import { salvageEngine } from '../../../src/storage/engine/salvage.ts';
 import { segmentName } from '../../../src/storage/engine/segments.ts';
 import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
-import { flush } from '../calls.ts';
+import { flush, openState } from '../calls.ts';
 import { IDENTITY, put, textOf } from '../records.ts';
-import { flipIn, openKind } from '../state-kinds.ts';
+import { flipIn } from '../state-kinds.ts';
 
 const KEYS = 20;
 const NUMBERS = Array.from({ length: KEYS }, (_, at) => at + 10);
@@ -18,7 +18,7 @@ const WITH_CHECKPOINT = { checkpointBytes: 1, segmentBytes: 4096, pageEntries: 4
 /** Writes each key twice, and one more that is deleted. */
 async function written(options: EngineOptions) {
   const database = new MemoryDatabase();
-  const engine = await openKind('the engine', database, IDENTITY, options);
+  const engine = await openState(database, IDENTITY, options);
   const apply = (step: (revision: number) => ReturnType<typeof put>): Promise<void> => {
     const slot = engine.appliedUpTo + 1;
     engine.apply({ slot, timeMs: slot, revisions: [step(slot)] });

@@ -5,7 +5,7 @@ import { isInRange, keyAfter, type KeyRange, rangeOfPrefix } from '../../../src/
 import type { Entry } from '../../../src/storage/database/database.ts';
 import { importEntry } from '../../../src/storage/engine/engine-stream.ts';
 import { OldDeletions } from '../../../src/storage/engine/old-deletions.ts';
-import { EMPTY_META, parseMeta } from '../../../src/storage/state/state-meta.ts';
+import { parseMeta } from '../../../src/storage/state/state-meta.ts';
 import type { Changes, Resumption, State } from '../../../src/storage/state/state.ts';
 import { MemoryDatabase } from '../../harness/memory-storage/memory-database.ts';
 import { flush } from '../calls.ts';
@@ -128,7 +128,7 @@ test('a lost change is found behind thousands of keys that changed later', async
 
 test('a restart remembers the old deletion of a key that exists again', async () => {
   const database = new MemoryDatabase();
-  const store = await open(database, { historyRevisions: 1, firstLevel: 6 });
+  const store = await open(database, { historyRevisions: 1 });
   for (const texts of [{ a: 'v' }, { a: undefined }, { b: 'v' }, { a: 'v' }]) {
     write(store, texts);
     await settle(store);
@@ -142,33 +142,19 @@ test('a snapshot covers old tombstones that are not swept yet', async () => {
   const store = await open(new MemoryDatabase(), {
     historyRevisions: 0,
     workBytes: 1,
-    firstLevel: 6,
   });
   const keys = Array.from({ length: 100 }, (_, at) => `a/${at}`);
   for (const text of ['v', undefined])
     write(store, Object.fromEntries(keys.map((key) => [key, text])));
   while (store.oldestRevision < 2) await flush(store);
-  expect(store.index?.get('a/99')).toMatchObject({ isDeleted: true });
+  expect(store.index.get('a/99')).toMatchObject({ isDeleted: true });
   const copy = await open(await installed(await snapshotOf(store)));
   expect(await resumed(copy, rangeOfPrefix('a/99'), 1)).toBe('compacted');
   expect(await resumed(copy, rangeOfPrefix('b'), 1)).toEqual([]);
 });
 
-test.each([5, 6])(
-  'the disk and snapshots have the summary only from level 6: level %i',
-  async (firstLevel) => {
-    const database = new MemoryDatabase();
-    const store = await open(database, { firstLevel });
-    write(store, { a: 'v' });
-    await flush(store);
-    const name = Buffer.from('d');
-    expect(database.get(name) !== undefined).toBe(firstLevel === 6);
-    expect((await snapshotOf(store)).some(([key]) => name.equals(key))).toBe(firstLevel === 6);
-  },
-);
-
 test('the summary stays small, misses no deletion, and keeps quiet folders apart from busy ones', () => {
-  const deletions = new OldDeletions(16_384, 6);
+  const deletions = new OldDeletions(16_384);
   const folders = ['', '/app/deep/folder/jobs/', '/app/deep/folder/locks/', '/sessions/'];
   const keys = Array.from(
     { length: 20_000 },
@@ -176,7 +162,7 @@ test('the summary stays small, misses no deletion, and keeps quiet folders apart
       `${folders[at % folders.length]}${createHash('sha256').update(`${at}`).digest('hex').slice(0, 16)}`,
   );
   for (const [at, key] of keys.entries()) deletions.add(key, at + 1);
-  expect(deletions.encode(EMPTY_META)?.length).toBeLessThan(16_384);
+  expect(deletions.encode().length).toBeLessThan(16_384);
   expect(keys.filter((key, at) => !deletions.mayHave(rangeOfPrefix(key), at))).toEqual([]);
   const quiet = ['/app/deep/folder/keys/', '/config/', '/users/', 'z'];
   expect(quiet.filter((prefix) => deletions.mayHave(rangeOfPrefix(prefix), 0))).toEqual([]);

@@ -17,7 +17,7 @@ import {
   type QuorumReport,
   type RequestedChange,
 } from '../../../src/transport/membership-request.ts';
-import type { EtcdUrl, MigrationCapacity } from '../../../src/transport/messages/probe-messages.ts';
+import type { EtcdUrl } from '../../../src/transport/messages/probe-messages.ts';
 import type {
   ChosenRequest,
   ChosenResponse,
@@ -122,7 +122,6 @@ export const membership = fc.tuple(
 );
 
 const question = <T>(response: fc.Arbitrary<T>) => fc.tuple(fc.constant(undefined), response);
-const room = fields<MigrationCapacity['room']>({ diskBytes: count, memoryBytes: count });
 
 export const probe = question(
   fields<Probed>({
@@ -138,7 +137,4 @@ export const etcdUrl = question(
     url: fc.option(url),
     others: optional(few(fields({ id, clientUrl: url, url: fc.option(url) }))),
   }),
-);
-export const migrationCapacity = question(
-  fields<MigrationCapacity>({ room, needs: fc.option(room), stateBytes: count }),
 );

@@ -6,11 +6,7 @@ import { assert, type IProperty } from 'fast-check';
 import { test } from 'vitest';
 import { CHOSEN } from '../../../src/transport/messages/chosen-messages.ts';
 import { MEMBERSHIP } from '../../../src/transport/messages/membership-messages.ts';
-import {
-  ETCD_URL,
-  MIGRATION_CAPACITY,
-  PROBE,
-} from '../../../src/transport/messages/probe-messages.ts';
+import { ETCD_URL, PROBE } from '../../../src/transport/messages/probe-messages.ts';
 import { SNAPSHOT } from '../../../src/transport/messages/snapshot-messages.ts';
 import * as exchanges from './any-exchange.ts';
 import * as messages from './any-message.ts';
@@ -28,7 +24,6 @@ test.for<[string, IProperty<unknown>, number]>([
   ['order', areExchanged(MEMBERSHIP, exchanges.membership), 100],
   ['probe', areExchanged(PROBE, exchanges.probe), 20],
   ['etcd URL', areExchanged(ETCD_URL, exchanges.etcdUrl), 20],
-  ['capacity', areExchanged(MIGRATION_CAPACITY, exchanges.migrationCapacity), 20],
 ])('every %s arrives as it was sent', ([, holds, numRuns]) => {
   assert(holds, { numRuns });
 });

@@ -2,7 +2,7 @@
 import type { Mutant } from '../mutant.ts';
 import { CALM, CHANGING_MEMBERS, REPLAYED_LOGS } from '../plans.ts';
 
-const SEALED = 'value.write(this.#checksum(whole.subarray(from)), 0,';
+const SEALED = 'value.write(xxh64Checksum(whole.subarray(from)), 0,';
 const CHECKED = 'checksum(bound)';
 
 export const IDENTITY: readonly Mutant[] = [
@@ -15,7 +15,7 @@ export const IDENTITY: readonly Mutant[] = [
       {
         file: 'storage/log/log-records.ts',
         find: SEALED,
-        replace: 'value.write(this.#checksum(value.subarray(CHECKSUM_BYTES)), 0,',
+        replace: 'value.write(xxh64Checksum(value.subarray(CHECKSUM_BYTES)), 0,',
       },
       {
         file: 'storage/log/log-records.ts',
@@ -36,7 +36,7 @@ export const IDENTITY: readonly Mutant[] = [
         file: 'storage/log/log-records.ts',
         find: SEALED,
         replace: `value.write(
-      this.#checksum(Buffer.concat([this.#identity, value.subarray(CHECKSUM_BYTES)])), 0,`,
+      xxh64Checksum(Buffer.concat([this.#identity, value.subarray(CHECKSUM_BYTES)])), 0,`,
       },
       {
         file: 'storage/log/log-records.ts',

@@ -5,7 +5,7 @@ import { DEFAULT_REPLICA_LIMITS } from '../../../../src/replica/limits.ts';
 import type { StepWatcher } from '../../../../src/replica/ports.ts';
 import { fillDirectory } from '../../../../src/storage/directory/new-cluster.ts';
 import { fillState } from '../../../../src/storage/directory/new-state.ts';
-import { withBackup } from '../../../../src/storage/state/backup-streams.ts';
+import { withBackup } from '../../../../src/recovery/backup-streams.ts';
 import { MemoryDatabase } from '../../memory-storage/memory-database.ts';
 import { Choices } from '../choices.ts';
 import { UNEVENTFUL } from '../directed/directed-worlds.ts';

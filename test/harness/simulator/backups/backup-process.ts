@@ -10,7 +10,7 @@ import type { Host } from '../../../../src/host/host.ts';
 import type { RecordBackup } from '../../../../src/kv/last-backup.ts';
 import type { Slot } from '../../../../src/paxos/command.ts';
 import { decodeLogFile } from '../../../../src/storage/log/log-file.ts';
-import type { ByteStream } from '../../../../src/storage/state/backup-streams.ts';
+import type { ByteStream } from '../../../../src/recovery/backup-streams.ts';
 import { readAll } from './taken-backup.ts';
 import { violate } from '../ghost/invariant.ts';
 import type { Random } from '../random.ts';

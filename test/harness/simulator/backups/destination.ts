@@ -5,7 +5,7 @@ import {
   type ObjectStore,
   StoreError,
 } from '../../../../src/backup/stores/object-store.ts';
-import type { ByteStream } from '../../../../src/storage/state/backup-streams.ts';
+import type { ByteStream } from '../../../../src/recovery/backup-streams.ts';
 
 /** Carries one request of a process to the destination, and its response back. */
 export type Carrier = <Result>(request: () => Result) => Promise<Result>;

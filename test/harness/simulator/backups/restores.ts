@@ -6,7 +6,7 @@ import { BackupError } from '../../../../src/backup/backup-error.ts';
 import type { Reporter } from '../../../../src/backup/reporter.ts';
 import { goalOf, type Target } from '../../../../src/backup/restore-goal.ts';
 import { collect } from '../../../../src/backup/stores/object-store.ts';
-import { withBackup } from '../../../../src/storage/state/backup-streams.ts';
+import { withBackup } from '../../../../src/recovery/backup-streams.ts';
 import { MemoryDatabase } from '../../memory-storage/memory-database.ts';
 import { check } from '../ghost/invariant.ts';
 import type { Random } from '../random.ts';

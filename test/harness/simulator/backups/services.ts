@@ -7,7 +7,7 @@ import { encryptionTo } from '../../../../src/backup/encryption.ts';
 import type { Reporter } from '../../../../src/backup/reporter.ts';
 import { chooseSource } from '../../../../src/backup/source-choice.ts';
 import { StoreError } from '../../../../src/backup/stores/object-store.ts';
-import { checkWhileStoring } from '../../../../src/storage/state/backup-streams.ts';
+import { checkWhileStoring } from '../../../../src/recovery/backup-streams.ts';
 import { check } from '../ghost/invariant.ts';
 import type { Random } from '../random.ts';
 import { ArchiveLedger, headOf, isBase } from './archive-ledger.ts';

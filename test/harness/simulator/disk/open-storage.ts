@@ -7,16 +7,14 @@ import {
   type LogOptions,
   openAcceptorLog,
 } from '../../../../src/storage/log/log-recovery.ts';
-import {
-  type OpeningOptions,
-  openStateStore,
-} from '../../../../src/storage/state/state-recovery.ts';
+import { type EngineOptions, openEngine } from '../../../../src/storage/engine/open-engine.ts';
+import type { StateOptions } from '../../../../src/storage/state/state-options.ts';
 import { StorageError } from '../../../../src/storage/database/storage-error.ts';
 import type { SimulatedDisk } from './simulated-disk.ts';
 
 interface Opening extends LogOptions {
   readonly identity: LogIdentity;
-  readonly history: OpeningOptions;
+  readonly history: StateOptions & EngineOptions;
   /** Lets an observer read the storage. Throws if a record is damaged. */
   readonly watch: (storage: OpenedStorage) => void;
 }
@@ -43,7 +41,7 @@ export function hasState(storage: OpenedStorage | undefined): boolean {
 
 function openStorage(disk: SimulatedDisk, options: Opening, done: StorageOpened): void {
   const { history, identity } = options;
-  openStateStore(disk.state, identity, history, (error, store) => {
+  openEngine(disk.state, identity, history, (error, store) => {
     if (error !== undefined || store === undefined) return done(error);
     const opened: LogOpened = (error, log, recovered) => {
       if (error !== undefined || log === undefined || recovered === undefined) {

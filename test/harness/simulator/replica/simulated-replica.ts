@@ -6,7 +6,7 @@ import type { InitialMember } from '../../../../src/host/bootstrap.ts';
 import type { HostOptions, StorageOpened } from '../../../../src/host/host-options.ts';
 import { Host } from '../../../../src/host/host.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
-import { levelOf, NEWEST_LEVEL } from '../../../../src/paxos/cluster-level.ts';
+import { NEWEST_LEVEL } from '../../../../src/paxos/cluster-level.ts';
 import type { Membership } from '../../../../src/paxos/membership.ts';
 import { firstVersionOf } from '../../../../src/levels/level-versions.ts';
 import type { OpenedStorage } from '../../../../src/storage/opened-storage.ts';
@@ -352,6 +352,11 @@ export class SimulatedReplica {
       directory: this.directory,
       staging: this.disk.staging,
       stagedEngine: plan.engine,
+      upgrade: {
+        database: () => this.disk.state,
+        room: () => ({ diskBytes: UNBOUNDED, memoryBytes: UNBOUNDED }),
+        onStep: () => undefined,
+      },
       openStorage: (membership, done) => this.#openStorage(membership, done),
       onMembership: (membership) => {
         ghost.membership(membership);
@@ -417,12 +422,7 @@ export class SimulatedReplica {
     const { ghost, id, plan } = this.#options;
     const identity = this.directory.identityIn(membership);
     const isCutUp = plan.limits.applyKeys === 1;
-    const migration = {
-      firstLevel: levelOf(membership),
-      room: () => ({ diskBytes: UNBOUNDED, memoryBytes: UNBOUNDED }),
-      log: () => undefined,
-    };
-    const kept = { ...plan.history, ...plan.engine, recentSpans: 1, migration };
+    const kept = { ...plan.history, ...plan.engine, recentSpans: 1 };
     const history = isCutUp ? { ...kept, joinedWrites: 1 } : kept;
     const options = { identity, history, ...plan.limits.logMargins };
     const onFailed = (error: Error): never => this.#fail(error);

@@ -10,7 +10,7 @@ import type { Operation } from '../../../../../src/kv/operation.ts';
 import { systemItem } from '../../../../../src/kv/system-records.ts';
 import type { AcceptorLog } from '../../../../../src/storage/log/acceptor-log.ts';
 import { MemoryDatabase } from '../../../memory-storage/memory-database.ts';
-import { openStateStore } from '../../../../../src/storage/state/state-recovery.ts';
+import { openEngine } from '../../../../../src/storage/engine/open-engine.ts';
 import type { State, StateChange } from '../../../../../src/storage/state/state.ts';
 import { ChosenLog } from '../../ghost/chosen-log.ts';
 import { Proposals } from '../../ghost/proposals.ts';
@@ -36,7 +36,7 @@ class Disk {
 
   open(): State {
     let opened: State | undefined;
-    openStateStore(this.database, IDENTITY, {}, (_, store) => {
+    openEngine(this.database, IDENTITY, {}, (_, store) => {
       opened = store;
     });
     this.settle();
