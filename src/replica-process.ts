@@ -11,6 +11,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { z } from 'zod';
+import type { Flag } from './config/flags.ts';
 import type { Logger } from './monitoring/logger.ts';
 import type { OtlpTracer } from './monitoring/tracing/otlp-tracer.ts';
 import { type Config, describeConfig, loadConfig, type RunnableConfig } from './config/config.ts';
@@ -57,9 +58,9 @@ function versionOfThis(): string {
   return packageSchema.parse(JSON.parse(readFileSync(file, 'utf8'))).version;
 }
 
-/** Runs a replica process with the command-line flags in `argv`. */
-export async function runReplica(argv: readonly string[], embedding?: Embedding): Promise<void> {
-  const sources = { argv, env: { ...process.env }, settings: embedding?.settings };
+/** Runs a replica process with the flags of its command line. */
+export async function runReplica(flags: readonly Flag[], embedding?: Embedding): Promise<void> {
+  const sources = { flags, env: { ...process.env }, settings: embedding?.settings };
   const loaded = loadConfig(sources);
   // Keeps the secrets out of child processes and crash reports.
   delete process.env['SYNOD_SECRET'];

@@ -1,4 +1,5 @@
 /** Translates command lines of etcdctl, Consul and Redis, for the hint after a usage error. */
+import { wordOf } from '../config/flags.ts';
 import { shellCommand } from '../client/shell-words.ts';
 import { withoutNearest } from '../config/nearest-name.ts';
 import type { StrictCommand } from '../process/command-line/strict-command.ts';
@@ -74,7 +75,11 @@ export function withMeantCommand(
 export function withSeconds(error: unknown, { fullName, words }: StrictCommand): unknown {
   if (!(error instanceof WrongDuration) || !/^[1-9]\d{0,8}$/.test(error.text)) return error;
   const { args, options, program } = words;
-  const given = [...options, ...(args.some((word) => /^-./.test(word)) ? ['--'] : []), ...args];
+  const given = [
+    ...options.map(wordOf),
+    ...(args.some((word) => /^-./.test(word)) ? ['--'] : []),
+    ...args,
+  ];
   const wrong = error.option.startsWith('--') ? `${error.option}=${error.text}` : error.text;
   if (!given.includes(wrong)) return error;
   const meant = given.with(given.indexOf(wrong), `${wrong}s`);

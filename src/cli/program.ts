@@ -4,11 +4,7 @@ import { Help } from 'commander';
 import { type CalledAs, INSTALLED } from '../dev/called-as.ts';
 import { runProgram } from '../process/command-line/program-run.ts';
 import { StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
-import {
-  type CommandLine,
-  commanderWords,
-  readCommandLine,
-} from '../process/command-line/word-reader.ts';
+import { type CommandLine, readCommandLine } from '../process/command-line/word-reader.ts';
 import { endWithReader } from '../process/lost-output.ts';
 import { addClusterCommands } from './cluster-commands.ts';
 import { declare, withoutCluster } from './command-tree.ts';
@@ -86,7 +82,7 @@ export function buildProgram(calledAs: CalledAs = INSTALLED, firstWord?: string)
     summary: 'print the version',
     examples: [['version', '']],
   });
-  withoutCluster(versionCommand).action(() => printVersion(program));
+  withoutCluster(versionCommand).action(() => printVersion(program.opts()['json'] === true));
   const completion = declare(
     program,
     {
@@ -153,18 +149,15 @@ export async function runCommand(program: StrictCommand, words: readonly string[
     return (await import('./completion.ts')).completeWith(program, words);
   }
   refuseUndecoded(words);
-  const line = await readOrAdvise(program, words);
-  const { command, options, wantsHelp } = line;
+  const { command, options, wantsHelp } = await readOrAdvise(program, words);
   if (wantsHelp) {
     await command.loadDetails?.();
     return command.outputHelp();
   }
-  if (options.includes('--version')) {
-    program.parseOptions([...options]);
-    return printVersion(program);
-  }
+  const has = (flag: string): boolean => options.some(({ name }) => name === flag);
+  if (has('--version')) return printVersion(has('--json'));
   if (command === program) return program.help({ error: options.length > 0 });
-  await program.parseAsync(commanderWords(line), { from: 'user' });
+  await command.parseAsync([], { from: 'user' });
 }
 
 async function readOrAdvise(
@@ -179,8 +172,7 @@ async function readOrAdvise(
   }
 }
 
-function printVersion(program: StrictCommand): void {
-  const isJson = program.opts()['json'] === true;
+function printVersion(isJson: boolean): void {
   process.stdout.write(`${isJson ? JSON.stringify({ version: version() }) : version()}\n`);
 }
 

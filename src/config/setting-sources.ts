@@ -6,6 +6,7 @@
 import { dirname, resolve } from 'node:path';
 import { z } from 'zod';
 import { readConfigText, rereadProblem } from './config-file.ts';
+import type { Flag } from './flags.ts';
 import { readJson } from './handwritten-json.ts';
 import { isServiceVariable } from './kubernetes-variables.ts';
 import { nearestOf } from './nearest-name.ts';
@@ -13,8 +14,7 @@ import { flagKeptByNpm } from './npm-flags.ts';
 import type { SecretVariables } from './secret.ts';
 
 export interface ConfigSources {
-  /** Command-line arguments, without `node` and the script's path. */
-  readonly argv: readonly string[];
+  readonly flags: readonly Flag[];
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Settings to use in place of a configuration file. */
   readonly settings?: Tree | undefined;
@@ -135,9 +135,10 @@ function unwrap(schema: z.core.$ZodType): {
 
 export function collectSources(sources: ConfigSources, schema: z.core.$ZodType): Collected {
   const known = settingsOf(schema);
+  const has = (flag: string): boolean => sources.flags.some(({ name }) => name === flag);
+  if (has('--help') || has('-h')) return { type: 'help' };
+  if (has('--version')) return { type: 'version' };
   const flags = readFlags(sources, known);
-  if (flags.help) return { type: 'help' };
-  if (flags.version) return { type: 'version' };
   const variables = readVariables(sources.env, known);
   const configFile = flags.configFile ?? variables.configFile;
   const file =
@@ -168,7 +169,7 @@ export function collectSources(sources: ConfigSources, schema: z.core.$ZodType):
     file: configFile,
     secretVariables: secretVariablesOf(sources),
     adminTokenVariable: sources.env['SYNOD_ADMIN_TOKEN'],
-    isCheck: flags.check,
+    isCheck: has('--check'),
     originOf: (path) => originOf(path.map(String), origins) ?? fromFile,
     isFromFlagOrVariable: (setting) => origins.has(setting),
   };
@@ -208,42 +209,29 @@ interface Flags {
   readonly given: readonly Given[];
   readonly problems: readonly string[];
   readonly configFile: string | undefined;
-  readonly help: boolean;
-  readonly version: boolean;
-  readonly check: boolean;
 }
 
-/** Flags without a value. */
-const SWITCHES = ['--help', '-h', '--version', '--check'];
+const OWN_FLAGS = ['--config', '--help', '-h', '--version', '--check'];
 
-/** Parses the flags. Errors never quote what follows `=`, which could be a secret. */
-function readFlags({ argv, otherFlags = [] }: ConfigSources, known: readonly Setting[]): Flags {
+/** Matches the flags with the settings. Errors never quote a value, which could be a secret. */
+function readFlags({ flags, otherFlags = [] }: ConfigSources, known: readonly Setting[]): Flags {
   const given: Given[] = [];
   const problems: string[] = [];
-  const seen = new Set<string>();
   let configFile: string | undefined;
-  const rest = [...argv];
-  for (let arg = rest.shift(); arg !== undefined; arg = rest.shift()) {
-    const at = arg.indexOf('=');
-    const name = at < 0 ? arg : arg.slice(0, at);
-    if (SWITCHES.includes(arg)) continue;
-    const setting = known.find((candidate) => candidate.flag === name);
-    if (setting === undefined && name !== '--config') {
-      const flags = [...known.map(({ flag }) => flag), '--config', ...SWITCHES, ...otherFlags];
-      problems.push(describeUnknownFlag(name, flags));
-      if (at < 0 && rest[0]?.startsWith('-') === false) rest.shift();
-      continue;
-    }
-    const text = at < 0 ? rest.shift() : arg.slice(at + 1);
-    if (text === undefined) problems.push(`${name}: needs a value`);
-    else if (seen.has(name)) problems.push(`${name}: is given twice`);
+  for (const [at, { name, value: text }] of flags.entries()) {
+    const setting = known.find(({ flag }) => flag === name);
+    if (name === '--check') {
+      if (text !== undefined) problems.push('--check: takes no value');
+    } else if (setting === undefined && name !== '--config') {
+      const names = [...known.map(({ flag }) => flag), ...OWN_FLAGS, ...otherFlags];
+      problems.push(describeUnknownFlag(name, names));
+    } else if (text === undefined) problems.push(`${name}: needs a value`);
+    else if (flags.findIndex((one) => one.name === name) < at)
+      problems.push(`${name}: is given twice`);
     else if (setting === undefined) configFile = text;
     else take({ setting, text, from: name }, given, problems);
-    seen.add(name);
   }
-  const help = argv.includes('--help') || argv.includes('-h');
-  const version = argv.includes('--version');
-  return { given, problems, configFile, help, version, check: argv.includes('--check') };
+  return { given, problems, configFile };
 }
 
 /** The error message for an unknown flag, with a suggestion from the `known` flags. */

@@ -1,6 +1,7 @@
 /** `synod dev`: runs replicas on this machine, restarts them, and prints their logs. */
 import { existsSync, mkdirSync } from 'node:fs';
 import { isatty } from 'node:tty';
+import { wordOf } from '../config/flags.ts';
 import type { ConfigSources } from '../config/setting-sources.ts';
 import { readFileText } from '../config/text-encoding.ts';
 import { messageOf } from '../runtime/errors.ts';
@@ -71,7 +72,10 @@ export async function runCluster(
     onEvent: (id, text) => report(`replica ${id} ${text}`),
     onLinksEvent: report,
   };
-  const launcher = new Launcher(folder, shape, events, { ...options.settings, credentials });
+  const launcher = new Launcher(folder, shape, events, {
+    flags: options.settings.flags.map(wordOf),
+    credentials,
+  });
   if (!(await launcher.lock())) throw new Error(`${folder} is in use by another launcher`);
   stopOnSignals(launcher, screen);
   let tokenFile: string | undefined;

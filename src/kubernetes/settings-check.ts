@@ -15,7 +15,7 @@ const STAND_INS = {
 export function checkSettings(plan: Plan, folder: string): void {
   const file = join(folder, 'settings.json');
   writeFileSync(file, configText(plan, 1, plan.replicas));
-  const loaded = loadConfig({ argv: [`--config=${file}`], env: STAND_INS });
+  const loaded = loadConfig({ flags: [{ name: '--config', value: file }], env: STAND_INS });
   if (loaded.type === 'refused')
     throw new UsageError('the value "settings" is wrong:', ...loaded.problems);
 }

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
+import type { Flag } from '../config/flags.ts';
 import { enableCompileCache, flushCompileCacheSoon } from './compile-cache.ts';
 import { ignoreEarlyReloads, keepDebuggerClosed } from './early-signals.ts';
 
@@ -12,16 +13,16 @@ export interface Embedding {
   readonly onListening: () => void;
 }
 
-type RunReplica = (argv: readonly string[], embedding?: Embedding) => Promise<void>;
+type RunReplica = (flags: readonly Flag[], embedding?: Embedding) => Promise<void>;
 
-/** Loads the server and runs a replica with the command-line flags in `argv`. */
-export async function startServer(argv: readonly string[], embedding?: Embedding): Promise<void> {
+/** Loads the server and runs a replica. */
+export async function startServer(flags: readonly Flag[], embedding?: Embedding): Promise<void> {
   refuseWindows();
   keepDebuggerClosed();
   ignoreEarlyReloads();
   enableCompileCache();
   const { runReplica } = await loadServer();
-  void runReplica(argv, embedding);
+  void runReplica(flags, embedding);
   flushCompileCacheSoon();
 }
 

@@ -1,5 +1,6 @@
 /** No command ignores a word that it was given. The tests walk the whole tree of commands. */
 import { expect, test } from 'vitest';
+import { wordOf } from '../../src/config/flags.ts';
 import { buildProgram, runCommand } from '../../src/cli/program.ts';
 import type { StrictCommand } from '../../src/process/command-line/strict-command.ts';
 import { readCommandLine } from '../../src/process/command-line/word-reader.ts';
@@ -20,8 +21,13 @@ function watched(): { readonly program: StrictCommand; said(): string } {
 const { program } = watched();
 
 function read(...words: readonly string[]) {
-  const { command, ...sorted } = readCommandLine(program, words);
-  return { command: command.path.join(' '), ...sorted };
+  const { command, options, settings, ...sorted } = readCommandLine(program, words);
+  return {
+    command: command.path.join(' '),
+    options: options.map(wordOf),
+    settings: settings.map(wordOf),
+    ...sorted,
+  };
 }
 
 /** The exit status, and what was said. */
@@ -167,6 +173,7 @@ test.each([
   ['snapshot save a', 'synod backup a'],
   ['get a --keys-only', 'synod ls a'],
   ['ls -5', "unknown option '-5'"],
+  ['ls -l0=x', "unknown option '-l0=x'"],
   ['put k v --type=', '--type is empty'],
   ['get k --endpoints=', '--endpoints is empty'],
   ['lock job ./run --ttl 30s', '--ttl could be an option of synod or of "./run"'],

@@ -5,6 +5,7 @@ import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { array, assert, constantFrom, jsonValue, property } from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { settingsIn } from '../../src/config/flags.ts';
 import { loadConfig } from '../../src/config/config.ts';
 import { readJson } from '../../src/config/handwritten-json.ts';
 
@@ -19,7 +20,7 @@ const SAMPLE = readFileSync('config/replica-1.json', 'utf8');
 function load(content: string | Uint8Array) {
   const file = path.join(folder, 'replica.json');
   writeFileSync(file, content);
-  const loaded = loadConfig({ argv: ['--config', file], env: {} });
+  const loaded = loadConfig({ flags: settingsIn(['--config', file]), env: {} });
   if (loaded.type !== 'refused') return loaded;
   return loaded.problems.map((problem) => problem.replace(`${file}: `, '')).join('\n');
 }
@@ -111,7 +112,7 @@ describe('an error has a line and a column, and says what to do', () => {
   test('errors in variables and flags are reported in the same way', () => {
     const env = { SYNOD_MEMBERS: '[{"id":1,"id":2}]' };
     const argv = ['--members', '[{"id":1},]'];
-    expect(loadConfig({ argv, env })).toEqual({
+    expect(loadConfig({ flags: settingsIn(argv), env })).toEqual({
       type: 'refused',
       problems: [
         'members (from --members): is not JSON: line 1, column 10: a comma before the closing ]: remove it',

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
+import { settingsIn } from '../../src/config/flags.ts';
 import { describeConfig, loadConfig, type LoadedConfig } from '../../src/config/config.ts';
 import { consistentConfigSchema } from '../../src/config/setting-conflicts.ts';
 import { configSchema } from '../../src/config/settings-schema.ts';
@@ -42,7 +43,7 @@ function write(name: string, content: string | Buffer, mode = 0o600): string {
 }
 
 function loadFile(file: string): LoadedConfig {
-  return loadConfig({ argv: ['--config', file], env: {} });
+  return loadConfig({ flags: settingsIn(['--config', file]), env: {} });
 }
 
 interface Given {
@@ -53,7 +54,7 @@ interface Given {
 
 function load({ file = GOOD, env = {}, argv = [] }: Given): LoadedConfig {
   const config = write('config.json', JSON.stringify(file));
-  return loadConfig({ argv: ['--config', config, ...argv], env });
+  return loadConfig({ flags: settingsIn(['--config', config, ...argv]), env });
 }
 
 function accepted(given: Given) {
@@ -111,7 +112,7 @@ describe('sources', () => {
 
   test('everything can come from variables, with the members as JSON', () => {
     const loaded = loadConfig({
-      argv: [],
+      flags: [],
       env: {
         SYNOD_REPLICA_ID: '2',
         SYNOD_DATA_DIR: '/data',
@@ -123,7 +124,7 @@ describe('sources', () => {
 
   test('SYNOD_CONFIG names the file, and --config overrides it', () => {
     const file = write('other.json', JSON.stringify({ ...GOOD, replicaId: 3 }));
-    expect(loadConfig({ argv: [], env: { SYNOD_CONFIG: file } })).toMatchObject({
+    expect(loadConfig({ flags: [], env: { SYNOD_CONFIG: file } })).toMatchObject({
       config: { replicaId: 3 },
     });
     expect(accepted({ env: { SYNOD_CONFIG: file } }).config.replicaId).toBe(1);
@@ -131,7 +132,7 @@ describe('sources', () => {
 
   test('the files in config/ are three replicas of one cluster', () => {
     const loaded = [1, 2, 3].map((id) =>
-      loadConfig({ argv: ['--config', `config/replica-${id}.json`], env: {} }),
+      loadConfig({ flags: settingsIn(['--config', `config/replica-${id}.json`]), env: {} }),
     );
     const configs = loaded.map((one) => {
       if (one.type !== 'config') throw new Error(JSON.stringify(one));
@@ -155,8 +156,8 @@ describe('sources', () => {
     }
     expect(settings.filter(({ description }) => description === '')).toEqual([]);
     expect(new Set(settings.map(({ flag }) => flag)).size).toBe(settings.length);
-    expect(loadConfig({ argv: ['--help'], env: {} })).toEqual({ type: 'help' });
-    expect(loadConfig({ argv: ['--version'], env: {} })).toEqual({ type: 'version' });
+    expect(loadConfig({ flags: settingsIn(['--help']), env: {} })).toEqual({ type: 'help' });
+    expect(loadConfig({ flags: settingsIn(['--version']), env: {} })).toEqual({ type: 'version' });
   });
 
   test('the flag and the variable of every numeric setting take a number', () => {
@@ -518,7 +519,8 @@ describe('the admin token', () => {
 
 test('allowedHosts takes names with commas or as JSON, and says what is wrong with a URL', () => {
   const argv = ['--config', write('hosts.json', JSON.stringify(GOOD))];
-  const loaded = (text: string) => loadConfig({ argv, env: { SYNOD_ALLOWED_HOSTS: text } });
+  const loaded = (text: string) =>
+    loadConfig({ flags: settingsIn(argv), env: { SYNOD_ALLOWED_HOSTS: text } });
   for (const text of ['A.example, *.b.example', '["a.example","*.b.example"]']) {
     expect(loaded(text)).toMatchObject({ config: { allowedHosts: ['a.example', '*.b.example'] } });
   }

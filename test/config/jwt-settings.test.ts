@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
+import { settingsIn } from '../../src/config/flags.ts';
 import { loadConfig } from '../../src/config/config.ts';
 import { makeFolder } from '../support/pipe.ts';
 
@@ -10,7 +11,7 @@ const ISSUER = { issuer: 'a', audience: 'synod', keysFile: 'keys.json', rules: [
 
 function load(...issuers: readonly object[]) {
   const env = { SYNOD_JWT_ISSUERS: JSON.stringify(issuers) };
-  return loadConfig({ argv: [], env, settings: BASE });
+  return loadConfig({ flags: [], env, settings: BASE });
 }
 
 test.for<readonly [string, object]>([
@@ -47,9 +48,9 @@ test('paths are relative to the file if it says so, and no claim is taken for on
   const jwt = { issuers: [{ ...ISSUER, rules }] };
   writeFileSync(file, JSON.stringify({ ...BASE, relativePaths: 'file', jwt }));
   const argv = ['--config', file];
-  expect(loadConfig({ argv, env: {} })).toMatchObject({
+  expect(loadConfig({ flags: settingsIn(argv), env: {} })).toMatchObject({
     config: { jwt: { issuers: [{ keysFile: path.join(folder, 'keys.json'), rules }] } },
   });
   argv.push('--jwt-issuers', JSON.stringify(jwt.issuers));
-  expect(loadConfig({ argv, env: {} })).toMatchObject({ config: { jwt } });
+  expect(loadConfig({ flags: settingsIn(argv), env: {} })).toMatchObject({ config: { jwt } });
 });

@@ -15,7 +15,7 @@ const REQUIRED = { replicaId: 1, dataDir: 'data', members: [MEMBER] };
 
 function limitsOf(limitMiB: number, others: object = {}): Config['limits'] {
   const settings = { ...REQUIRED, limits: { memoryBytes: limitMiB * MIB, ...others } };
-  const loaded = loadConfig({ argv: [], env: {}, settings });
+  const loaded = loadConfig({ flags: [], env: {}, settings });
   if (loaded.type !== 'config') throw new Error(JSON.stringify(loaded));
   return loaded.config.limits;
 }

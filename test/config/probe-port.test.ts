@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { settingsIn } from '../../src/config/flags.ts';
 import { loadConfig } from '../../src/config/config.ts';
 
 test.each([
@@ -9,7 +10,7 @@ test.each([
   ['--listen-probe-open=true', 'is needed'],
 ])('the probe port needs a number of its own: %s', (flags, problem) => {
   const argv = ['--config', 'config/replica-1.json', ...flags.split(' ')];
-  expect(loadConfig({ argv, env: {} })).toEqual({
+  expect(loadConfig({ flags: settingsIn(argv), env: {} })).toEqual({
     type: 'refused',
     problems: [expect.stringMatching(`listen.probe.port.*${problem}`)],
   });

@@ -57,7 +57,7 @@ function defaultCloseMs(): number {
     SYNOD_DATA_DIR: '/data',
     SYNOD_MEMBERS: JSON.stringify(members),
   };
-  const loaded = loadConfig({ argv: [], env });
+  const loaded = loadConfig({ flags: [], env });
   if (loaded.type !== 'config') throw new Error(JSON.stringify(loaded));
   return loaded.config.timing.closeMs;
 }
@@ -149,7 +149,7 @@ describe('for Kubernetes,', () => {
       SYNOD_SECRET: 'a secret for this test',
       SYNOD_ADMIN_TOKEN: 'a-token-for-this-test',
     };
-    const loaded = loadConfig({ argv: [], env });
+    const loaded = loadConfig({ flags: [], env });
     if (loaded.type !== 'config') throw new Error(JSON.stringify(loaded));
     const { listen, members, replicaId } = loaded.config;
     expect(replicaId).toBe(id);

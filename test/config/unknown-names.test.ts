@@ -2,12 +2,13 @@
  * Names that are not settings: ignored if Kubernetes set them, otherwise refused with a suggestion.
  */
 import { expect, test } from 'vitest';
+import { settingsIn } from '../../src/config/flags.ts';
 import { loadConfig } from '../../src/config/config.ts';
 
 const CONFIG = ['--config', 'config/replica-1.json'];
 
 function problemsOf(env: Record<string, string>, ...argv: readonly string[]): readonly string[] {
-  const loaded = loadConfig({ argv: [...CONFIG, ...argv], env });
+  const loaded = loadConfig({ flags: settingsIn([...CONFIG, ...argv]), env });
   return loaded.type === 'refused' ? loaded.problems : [];
 }
 
@@ -68,7 +69,7 @@ test('an unknown flag is refused with a suggestion', () => {
 });
 
 test('--check checks the configuration without starting the replica', () => {
-  expect(loadConfig({ argv: [...CONFIG, '--check'], env: {} })).toMatchObject({
+  expect(loadConfig({ flags: settingsIn([...CONFIG, '--check']), env: {} })).toMatchObject({
     type: 'checked',
     config: { replicaId: 1 },
   });
@@ -77,7 +78,9 @@ test('--check checks the configuration without starting the replica', () => {
 });
 
 test('a line break after a number in a variable is ignored', () => {
-  expect(loadConfig({ argv: CONFIG, env: { SYNOD_REPLICA_ID: '2\r\n' } })).toMatchObject({
+  expect(
+    loadConfig({ flags: settingsIn(CONFIG), env: { SYNOD_REPLICA_ID: '2\r\n' } }),
+  ).toMatchObject({
     config: { replicaId: 2 },
   });
 });

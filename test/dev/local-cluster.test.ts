@@ -11,6 +11,7 @@ import {
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { settingsIn } from '../../src/config/flags.ts';
 import { loadConfig } from '../../src/config/config.ts';
 import { UsageError } from '../../src/process/exit-status.ts';
 import { CHECKOUT } from '../../src/dev/called-as.ts';
@@ -59,7 +60,7 @@ describe('the data folder', () => {
     prepareFolder(folder, SHAPE);
     expect(readShape(folder)).toEqual(SHAPE);
     const loaded = addressesOf(SHAPE).map(({ id }) =>
-      loadConfig({ argv: ['--config', fileOf(folder, id, 'json')], env: {} }),
+      loadConfig({ flags: settingsIn(['--config', fileOf(folder, id, 'json')]), env: {} }),
     );
     expect(loaded.map(({ type }) => type)).toEqual(['config', 'config', 'config']);
     for (const one of loaded) {
@@ -122,7 +123,10 @@ describe('the options of npm run cluster', () => {
 
   test('pass settings on, and keep the TLS that the cluster began with', () => {
     const options = parseClusterOptions(['--log-level', 'debug'], { SYNOD_TLS_PEER_CA_FILE: 'a' });
-    expect(options.settings).toEqual({ flags: ['--log-level=debug'], tls: ['peer'] });
+    expect(options.settings).toEqual({
+      flags: [{ name: '--log-level', value: 'debug' }],
+      tls: ['peer'],
+    });
     const shape = shapeFor(options, undefined);
     expect(addressesOf(shape)[0]).toMatchObject({
       clientUrl: 'http://127.0.0.1:7600',

@@ -1,5 +1,6 @@
 /** The configuration and the API have the same rules for the addresses of members. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { settingsIn } from '../../src/config/flags.ts';
 import { loadConfig } from '../../src/config/config.ts';
 import { isClientUrl, isPeerUrl } from '../../src/config/member-url.ts';
 import { type HttpFixture, startHttp } from './http-fixture.ts';
@@ -21,7 +22,7 @@ afterAll(() => http.server.close());
 async function verdicts(address: Address): Promise<readonly (string | undefined)[]> {
   const members = JSON.stringify([{ id: 1, ...address }]);
   const argv = ['--replica-id=1', '--data-dir=data', '--members', members];
-  const loaded = loadConfig({ argv, env: {} });
+  const loaded = loadConfig({ flags: settingsIn(argv), env: {} });
   const response = await call(http.port, 'POST', '/v1/cluster/members', {
     body: JSON.stringify({ id: 4, ...address }),
     headers: { 'Content-Type': 'application/json' },

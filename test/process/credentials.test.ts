@@ -4,6 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { settingsIn } from '../../src/config/flags.ts';
 import { loadConfig, type RunnableConfig } from '../../src/config/config.ts';
 import { textsOf } from '../../src/notices/notice.ts';
 import { Credentials } from '../../src/process/credentials.ts';
@@ -21,7 +22,7 @@ function configOf(settings: object): RunnableConfig {
     file,
     JSON.stringify({ replicaId: 1, dataDir: 'd', members: MEMBERS, ...settings }),
   );
-  const loaded = loadConfig({ argv: ['--config', file], env: {} });
+  const loaded = loadConfig({ flags: settingsIn(['--config', file]), env: {} });
   if (loaded.type !== 'config') throw new Error(JSON.stringify(loaded));
   return loaded;
 }
@@ -102,7 +103,7 @@ test('a running replica does not wait for a named pipe', async () => {
   expect(textsOf(credentials.warnings)).toEqual([
     expect.stringMatching(/is a pipe.*keeps its certificate$/),
   ]);
-  expect(loadConfig({ argv: ['--config', pipe], env: {}, isReload: true })).toEqual({
+  expect(loadConfig({ flags: settingsIn(['--config', pipe]), env: {}, isReload: true })).toEqual({
     type: 'refused',
     problems: [expect.stringContaining('is a pipe')],
   });

@@ -151,9 +151,9 @@ describe('docker-compose.yml', () => {
     const { SYNOD_SECRET_FILE: secretFile, ...variables } = variablesOf(id);
     expect(secretFile).toBe('/secret/secret');
     const env = { ...variables, SYNOD_DATA_DIR: '/data/replica' };
-    const open = loadConfig({ argv: [], env });
+    const open = loadConfig({ flags: [], env });
     expect(open).toMatchObject({ type: 'refused', problems: [expect.stringMatching(/no secret/)] });
-    const loaded = loadConfig({ argv: [], env: { ...env, SYNOD_SECRET: 'x'.repeat(64) } });
+    const loaded = loadConfig({ flags: [], env: { ...env, SYNOD_SECRET: 'x'.repeat(64) } });
     if (loaded.type !== 'config') throw new Error(JSON.stringify(loaded));
     const { members, replicaId, listen } = loaded.config;
     expect(replicaId).toBe(id);

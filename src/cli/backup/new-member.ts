@@ -30,8 +30,8 @@ const LUA_WARNING =
 
 /** Loads the new replica's configuration. Throws a `UsageError` if it is missing or invalid. */
 export function loadNewMember(file: string | undefined, settings: ConfigSources): OwnMember {
-  const argv = file === undefined ? settings.argv : [`--config=${file}`, ...settings.argv];
-  const own = loadOwnMember({ ...settings, argv });
+  const config = file === undefined ? [] : [{ name: '--config', value: file }];
+  const own = loadOwnMember({ ...settings, flags: [...config, ...settings.flags] });
   if (own.type === 'member') return own;
   const isNamed = (file ?? settings.env['SYNOD_CONFIG']) !== undefined;
   const advice = 'name the configuration of the new replica: --config FILE (--help explains)';

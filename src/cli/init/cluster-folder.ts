@@ -83,7 +83,7 @@ export class ClusterFolder {
     for (const name of readdirSync(this.path)) {
       const file = path.join(this.path, name, 'config.json');
       if (!existsSync(file)) continue;
-      const loaded = loadConfig({ argv: ['--config', file], env: {} });
+      const loaded = loadConfig({ flags: [{ name: '--config', value: file }], env: {} });
       if (loaded.type === 'refused') throw new UsageError(`${file} is wrong`, ...loaded.problems);
       if (loaded.type === 'config') configs.set(path.dirname(file), loaded.config);
     }

@@ -63,9 +63,10 @@ export async function recover(options: RecoveryOptions, settings: ConfigSources)
   }
 }
 
-function checkOptions(options: RecoveryOptions, { argv, otherFlags = [] }: ConfigSources): void {
+function checkOptions(options: RecoveryOptions, settings: ConfigSources): void {
   const { backup, config, dir = [], pastLost, write } = options;
-  const flags = argv.map((word) => word.replace(/=.*/s, ''));
+  const flags = settings.flags.map(({ name }) => name);
+  const { otherFlags = [] } = settings;
   const unknown = flags.map((flag) => unknownFlag(flag, [...otherFlags, '--help'])).find(Boolean);
   if (unknown !== undefined) throw new UsageError(unknown);
   if (dir.length === 0) throw new UsageError('--dir: name at least one data directory');

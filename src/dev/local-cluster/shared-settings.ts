@@ -4,6 +4,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
+import { type Flag, wordOf } from '../../config/flags.ts';
 import { loadConfig, unknownFlag } from '../../config/config.ts';
 import { type ConfigSources, settingsOf } from '../../config/setting-sources.ts';
 import { configSchema } from '../../config/settings-schema.ts';
@@ -29,19 +30,19 @@ const OWN: readonly (readonly [RegExp, string])[] = [
 ];
 
 export interface SharedSettings {
-  /** Flags for the replicas, as `--name=value`. Environment variables are simply inherited. */
-  readonly flags: readonly string[];
+  /** Flags for the replicas. Environment variables are simply inherited. */
+  readonly flags: readonly Flag[];
   /** The ports that speak TLS. */
   readonly tls: readonly ('client' | 'peer')[];
 }
 
 /** Collects the settings for all replicas. Throws `UsageError` for unknown or reserved ones. */
-export function sharedSettingsOf({ argv, env, otherFlags = [] }: ConfigSources): SharedSettings {
-  const typed = argv.map((word) => word.replace(/=.*/s, ''));
-  for (const flag of typed) {
-    const unknown = unknownFlag(flag, [...otherFlags, '--help']);
+export function sharedSettingsOf({ flags, env, otherFlags = [] }: ConfigSources): SharedSettings {
+  const typed = flags.map(({ name }) => name);
+  for (const { name, value } of flags) {
+    const unknown = unknownFlag(name, [...otherFlags, '--help']);
     if (unknown !== undefined) throw new UsageError(unknown);
-    if (argv.includes(flag)) throw new UsageError(`${flag} needs a value`);
+    if (value === undefined) throw new UsageError(`${name} needs a value`);
   }
   const given: string[] = [];
   for (const { flag, variable } of SETTINGS) {
@@ -53,7 +54,7 @@ export function sharedSettingsOf({ argv, env, otherFlags = [] }: ConfigSources):
     throw new UsageError(`${what}: ${instead}`);
   }
   const hasTls = (port: string): boolean => given.some((flag) => flag.startsWith(`--tls-${port}-`));
-  return { flags: argv, tls: (['client', 'peer'] as const).filter(hasTls) };
+  return { flags, tls: (['client', 'peer'] as const).filter(hasTls) };
 }
 
 /**
@@ -65,13 +66,18 @@ export function checkSettings(
   founders: readonly ReplicaAddress[],
 ): Credentials {
   const members = founders.map(({ clientUrl, id, peerUrl }) => ({ id, peerUrl, clientUrl }));
-  const argv = ['--replica-id=1', '--data-dir=.', `--members=${JSON.stringify(members)}`, ...flags];
-  const loaded = loadConfig({ argv, env: process.env });
+  const all = [
+    { name: '--replica-id', value: '1' },
+    { name: '--data-dir', value: '.' },
+    { name: '--members', value: JSON.stringify(members) },
+    ...flags,
+  ];
+  const loaded = loadConfig({ flags: all, env: process.env });
   if (loaded.type !== 'config') {
     throw new UsageError(loaded.type === 'refused' ? loaded.problems.join('\n') : loaded.type);
   }
   if (tls.length > 0) {
-    const command = [REPLICA_MAIN, ...argv, '--check'];
+    const command = [REPLICA_MAIN, ...all.map(wordOf), '--check'];
     const { status, stderr } = spawnSync(process.execPath, command, { encoding: 'utf8' });
     if (status !== 0) throw new UsageError(stderr.trim());
   }

@@ -7,7 +7,7 @@ import { CommandError, EXIT } from '../exit-status.ts';
 import { guardOutput } from '../lost-output.ts';
 import { onTerminal } from '../terminal-text.ts';
 import { StrictCommand } from './strict-command.ts';
-import { commanderWords, readCommandLine } from './word-reader.ts';
+import { readCommandLine } from './word-reader.ts';
 import { forStandardError } from '../journal.ts';
 
 /** A program's main function. Returns the exit status, or nothing if it is 0 or already set. */
@@ -26,7 +26,8 @@ export function scriptCommand(typed: string, description: string, epilogue: stri
 export function parseCommandLine(script: StrictCommand, words: readonly string[]): StrictCommand {
   const line = readCommandLine(script, words);
   if (line.wantsHelp) line.command.help();
-  return script.parse(commanderWords(line), { from: 'user' });
+  line.command.parse([], { from: 'user' });
+  return script;
 }
 
 /** Runs a program, prefixing errors with `name`. `showsBugs` rethrows unexpected errors. */

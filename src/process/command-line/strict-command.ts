@@ -1,17 +1,18 @@
 /** Extends commander's commands and options with the metadata that `word-reader.ts` needs. */
-import { Command, type Help, Option } from 'commander';
+import { Command, type Help, Option, type ParseOptionsResult } from 'commander';
+import type { Flag } from '../../config/flags.ts';
 import type { ConfigSources } from '../../config/setting-sources.ts';
 import { UsageError } from '../exit-status.ts';
 
 /** A command line, split into options, arguments, a program to run, and replica settings. */
 export interface Words {
-  /** The options, each normalized to one word such as `--ttl=30s`. */
-  readonly options: readonly string[];
+  /** The options, by their long names. */
+  readonly options: readonly Flag[];
   readonly args: readonly string[];
   /** The program and arguments that `lock`, `elect` or `watch` runs. Empty for other commands. */
   readonly program: readonly string[];
-  /** Replica settings, each normalized to one word. Empty unless the command takes settings. */
-  readonly settings: readonly string[];
+  /** Replica settings. Empty unless the command takes settings. */
+  readonly settings: readonly Flag[];
 }
 
 export class StrictOption extends Option {
@@ -35,6 +36,7 @@ export class StrictCommand extends Command {
   declare readonly commands: readonly StrictCommand[];
   declare readonly options: readonly StrictOption[];
   declare parent: StrictCommand | null;
+  declare readonly emit: (event: string, value?: string) => boolean;
 
   /** The command-line options and arguments that this command was invoked with. */
   words: Words = { options: [], args: [], program: [], settings: [] };
@@ -89,12 +91,12 @@ export class StrictCommand extends Command {
   /** The settings given to this command, in the form that `loadConfig` takes. */
   get settingSources(): ConfigSources {
     const otherFlags = this.options.map(({ long = '' }) => long);
-    return { argv: this.words.settings, env: process.env, otherFlags };
+    return { flags: this.words.settings, env: process.env, otherFlags };
   }
 
   /** Fails if the user passed an option that has no effect. `when` says why: `with --list`. */
   refuseUnused(isUnused: (name: string) => boolean, when: string): void {
-    const typed = this.words.options.map((word) => word.replace(/^--|=.*/gs, ''));
+    const typed = this.words.options.map(({ name }) => name.slice(2));
     const name = typed.find(isUnused);
     if (name !== undefined) this.error(`--${name} has no effect ${when}`);
   }
@@ -134,6 +136,15 @@ export class StrictCommand extends Command {
     const width = Math.max(0, ...rows.map(([name]) => name.length));
     const lines = rows.map(([name, about]) => `  ${name.padEnd(width)}  ${about}`);
     return ['', this.#usageLine, ...lines, ...this.examples];
+  }
+
+  /** Replaces commander's parser: `parse([])` checks the values in `words`, and runs the action. */
+  override parseOptions(): ParseOptionsResult {
+    for (const { name, value } of this.words.options) {
+      const owner = this.options.some(({ long }) => long === name) ? this : this.scope;
+      owner.emit(`option:${name.slice(2)}`, value);
+    }
+    return { operands: [...this.words.args], unknown: [] };
   }
 
   override createCommand(name?: string): StrictCommand {

@@ -1,8 +1,9 @@
 /**
- * Parses a command line strictly, and passes it to commander in an unambiguous form. On its own,
- * commander would silently accept a repeated option, read `-Vx7q` as `-V`, and mistake a child
- * program's options for options of `synod`.
+ * The parser of command lines. commander gets the result, and only checks values, prints help and
+ * runs actions. Its own parser would silently accept a repeated option, read `-Vx7q` as `-V`, and
+ * mistake a child program's options for options of `synod`.
  */
+import { type Flag, flagOf, takeSetting } from '../../config/flags.ts';
 import { nearestOf } from '../../config/nearest-name.ts';
 import type { StrictCommand, StrictOption, Words } from './strict-command.ts';
 
@@ -23,16 +24,11 @@ export function readCommandLine(root: StrictCommand, words: readonly string[]): 
   return line;
 }
 
-/** Builds the unambiguous argv from which commander parses the values and calls the action. */
-export function commanderWords({ args, command, options }: CommandLine): readonly string[] {
-  return [...command.path, ...options, '--', ...args];
-}
-
 class WordReader {
   readonly #left: string[];
   readonly #given = new Map<StrictOption, string[]>();
   readonly #args: string[] = [];
-  readonly #settings: string[] = [];
+  readonly #settings: Flag[] = [];
   #command: StrictCommand;
   #program: readonly string[] = [];
   #isAfterDashes = false;
@@ -51,18 +47,19 @@ class WordReader {
       else this.#readArgument(word);
     }
     const [command, args, program] = [this.#command, this.#args, this.#program];
-    const options = [...this.#given].flatMap(([{ long = '', required }, values]) =>
-      required ? values.map((value) => `${long}=${value}`) : [long],
+    const options = [...this.#given].flatMap(([{ long: name = '', required }, values]): Flag[] =>
+      required ? values.map((value) => ({ name, value })) : [{ name }],
     );
+    const has = (flag: string): boolean => options.some(({ name }) => name === flag);
     // After an argument, `-h` or `-V` may have been meant as a value, as in `put KEY -h`. Fail,
     // because exit status 0 would look like a successful write.
     const mayBeValue = args.length > 0 && !command.scope.isStandalone;
-    if (mayBeValue && (this.#wantsHelp || options.includes('--version'))) {
+    if (mayBeValue && (this.#wantsHelp || has('--version'))) {
       if (this.#wantsHelp) command.outputHelp();
       const asked = this.#wantsHelp ? '-h or --help asks for help' : '-V asks for the version';
       this.#refuse(`nothing was done, because ${asked}`, this.#dashAdvice());
     }
-    if (program.length > 0 && options.includes('--json')) {
+    if (program.length > 0 && has('--json')) {
       this.#refuse('--json has no effect with a COMMAND, which does the printing: leave it out');
     }
     return {
@@ -108,11 +105,12 @@ class WordReader {
 
   #readOption(word: string): void {
     if (HELP.includes(word)) return void (this.#wantsHelp = true);
-    const [, flag = word, attached] = /^(--[^=]+)=(.*)$/s.exec(word) ?? [];
+    const { name: flag, value: attached } = flagOf(word);
     const option = this.#find(flag);
     if (option === undefined) {
       const isSetting = this.#command.takesSettings && flag.startsWith('--');
-      return isSetting ? this.#readSetting(word) : this.#readLetters(flag);
+      if (!isSetting) return this.#readLetters(flag.startsWith('--') ? flag : word);
+      return void this.#settings.push(takeSetting(word, this.#left));
     }
     if (!option.required) {
       if (attached !== undefined) this.#refuse(`${flag} takes no value: give it, or leave it out`);
@@ -125,13 +123,6 @@ class WordReader {
       if (next === undefined || this.#looksLikeOption(next)) return;
       this.#take(option, this.#valueOf(flag));
     }
-  }
-
-  /** Reads a replica setting. Every setting takes a value, after `=` or in the next word. */
-  #readSetting(word: string): void {
-    const [next = '--'] = this.#left;
-    const isWhole = word.includes('=') || next.startsWith('--') || HELP.includes(next);
-    this.#settings.push(isWhole ? word : `${word}=${this.#left.shift()}`);
   }
 
   /** Reads combined short options such as `-l0`. Inherited options cannot be combined. */
@@ -151,7 +142,7 @@ class WordReader {
   #valueOf(flag: string): string {
     const value = this.#left.shift();
     if (value === undefined || value === '--') this.#refuse(`${flag} needs a value`);
-    if (!HELP.includes(value) && this.#find(value.replace(/=.*/s, '')) === undefined) return value;
+    if (!HELP.includes(value) && this.#find(flagOf(value).name) === undefined) return value;
     return this.#refuse(
       `${flag} needs a value, but the option ${value} follows`,
       `if that is the value, write  ${flag}=${value}`,
@@ -214,7 +205,7 @@ class WordReader {
     if (this.#isAfterDashes) return;
     const unclear = rest
       .slice(0, rest.includes('--') ? rest.indexOf('--') : rest.length)
-      .map((word) => word.replace(/=.*/s, ''))
+      .map((word) => flagOf(word).name)
       .find((flag) => flag.startsWith('--') && flag !== '--version' && this.#find(flag));
     if (unclear === undefined) return;
     this.#refuse(
