@@ -31,7 +31,7 @@ export interface Forward {
   readonly id: CommandId;
   /** The intended leader's ballot. A leader with any other ballot rejects the command. */
   readonly ballot: Ballot;
-  /** The epoch of `ballot`. Sent from cluster level 4 on. */
+  /** The epoch of `ballot`. */
   readonly epoch?: Epoch;
   /** The client's command, encoded by `encodeCommand` in `kv`. */
   readonly command: Uint8Array;
@@ -52,7 +52,7 @@ export interface Forwarded {
   readonly outcome: ForwardedOutcome;
   /**
    * Identifies which attempt to forward the command was refused, because retries reuse the command
-   * id. Sent from cluster level 4 on.
+   * id.
    */
   readonly stamp?: { readonly epoch: Epoch; readonly ballot: Ballot };
   readonly trace?: WriteTrace;
