@@ -1,5 +1,5 @@
 /**
- * How a write is safely resubmitted after a leader change, from cluster level 4 on.
+ * How a write is safely resubmitted after a leader change.
  *
  * Each attempt to get a command into the log is stamped with the epoch and ballot of the leader
  * that it goes to, and only that leader proposes it. The state keeps a high-water mark: its epoch,
@@ -12,7 +12,6 @@
  */
 import { ballotOfBatch } from '../kv/batch-codec.ts';
 import { type Ballot, isHigher, isSame, ZERO_BALLOT } from '../paxos/ballot.ts';
-import { WRITE_RESUBMISSION } from '../levels/gates.ts';
 import { rulesAt, type SlotRules } from '../levels/applying-table.ts';
 import { levelOf } from '../paxos/cluster-level.ts';
 import type { Command } from '../paxos/command.ts';
@@ -31,11 +30,9 @@ export interface MarkedStore {
   readonly epoch: { readonly membership: Membership | undefined };
 }
 
-/** The epoch and ballot to tag a write attempt with; `undefined` below cluster level 4. */
-export function stampOf(membership: Membership, ballot: Ballot): Stamp | undefined {
-  return levelOf(membership) >= WRITE_RESUBMISSION
-    ? { epoch: membership.epoch, ballot }
-    : undefined;
+/** The epoch and ballot to tag a write attempt with. */
+export function stampOf(membership: Membership, ballot: Ballot): Stamp {
+  return { epoch: membership.epoch, ballot };
 }
 
 export function markOf({ ballot, epoch }: MarkedStore): Stamp {
@@ -51,9 +48,8 @@ export function isBelow(stamp: Stamp, mark: Stamp): boolean {
   return isHigher(mark.ballot, stamp.ballot);
 }
 
-export function isSameStamp(a: Stamp | undefined, b: Stamp | undefined): boolean {
-  if (a === undefined || b === undefined) return a === b;
-  return a.epoch === b.epoch && isSame(a.ballot, b.ballot);
+export function isSameStamp(a: Stamp | undefined, b: Stamp): boolean {
+  return a?.epoch === b.epoch && isSame(a.ballot, b.ballot);
 }
 
 /**

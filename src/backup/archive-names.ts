@@ -12,7 +12,7 @@ export interface Position {
   readonly revision: number;
   /** A time on the leader's wall clock. */
   readonly wallMs: number;
-  /** Identifies the history up to `slot` (`runAt` in lineage.ts). Known from cluster level 6 on. */
+  /** Identifies the history up to `slot` (`runAt` in lineage.ts). Absent without a lineage. */
   readonly run?: number | undefined;
   /** The SHA-256 of the slot's command, if it is known. */
   readonly digest?: string | undefined;

@@ -197,7 +197,7 @@ class LogReplay {
     if (areOtherRuns(this.#run, runAt(head.runs, engine.appliedUpTo)))
       return otherHistoryText(this.#job.archive, piece);
     for (const command of commands.slice(engine.appliedUpTo + 1 - head.first)) {
-      // Below cluster level 5, batches have no timestamp, so use the log file's.
+      // A batch without a wall clock gets that of the log file.
       const wallMs = wallMsOf(command) || head.wallMs;
       if (wallMs > timeMs && commandsToApply(command, engine.ballot).length > 0) {
         if (engine.appliedUpTo < slot) throw ambiguous(timeMs, [this.#moment]);

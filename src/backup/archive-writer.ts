@@ -272,12 +272,10 @@ export class ArchiveWriter {
       return base;
     let reached: Position = base;
     let files = 0;
-    for await (reached of this.#archive.chainAfter(base.slot, (one) => this.#log.isComplete(one)))
-      files += 1;
+    for await (reached of this.#archive.chainAfter(base.slot, isComplete)) files += 1;
     if (reached.slot < end.slot)
       return `the archive has a gap after ${momentText(reached)}, or a file that may be incomplete`;
     await this.#log.position(base.slot);
-    this.#log.forgetSizesUpTo(base.slot);
     this.#listAtMs = machine.nowMs() + Math.min(MAX_LIST_MS, files * LIST_MS_PER_FILE);
     return base;
   }

@@ -3,7 +3,6 @@
 export type BackupProblem =
   /** The download broke off, or the writer was stopped early. Another attempt may succeed. */
   | 'interrupted'
-  | 'cluster-too-old'
   | 'other-cluster'
   | 'other-history'
   | 'other-recipients'

@@ -2,7 +2,6 @@
 import { type Client, SynodError } from '../client/client.ts';
 import type { StreamedResponse } from '../client/responses.ts';
 import { messageOf } from '../runtime/errors.ts';
-import { BACKUP_DESTINATIONS, BACKUP_RECORD } from '../levels/gates.ts';
 import type { Slot } from '../paxos/command.ts';
 import { asBuffer } from '../storage/database/bytes.ts';
 import { type DecodedLog, decodeLogFile, type LogHead } from '../storage/log/log-file.ts';
@@ -84,15 +83,13 @@ export class ClusterFeed {
   }
 }
 
-/** Tells the cluster that a backup succeeded, unless its version or cluster level is too old. */
+/** Tells the cluster that a backup succeeded. */
 export async function recordBackup(client: Client, backup: GoodBackup): Promise<void> {
-  const { ageMs, everyMs } = backup;
-  const { clusterId, level } = await client.cluster.status();
+  const { ageMs, destination, everyMs } = backup;
+  const { clusterId } = await client.cluster.status();
   if (clusterId !== backup.clusterId)
     throw new BackupError('interrupted', 'the replica that answered is not in that cluster');
-  const destination = level >= BACKUP_DESTINATIONS ? backup.destination : undefined;
-  if (level >= BACKUP_RECORD)
-    await client.maintenance.recordBackup({ ageMs: Math.ceil(ageMs), everyMs, destination });
+  await client.maintenance.recordBackup({ ageMs: Math.ceil(ageMs), everyMs, destination });
 }
 
 export async function* download(response: StreamedResponse, silenceMs = SILENCE_MS): ByteStream {
@@ -108,9 +105,6 @@ export async function* download(response: StreamedResponse, silenceMs = SILENCE_
 }
 
 async function fetchLog(client: Client, from: Slot | undefined): Promise<DecodedLog> {
-  const response = await client.maintenance.backupLog({ from }).catch((error: unknown) => {
-    if (!(error instanceof SynodError && error.code === 'route_not_found')) throw error;
-    throw new BackupError('cluster-too-old', 'an archive needs version 0.5.0 on every replica');
-  });
+  const response = await client.maintenance.backupLog({ from });
   return decodeLogFile(Buffer.concat(await collect(download(response, LOG_SILENCE_MS))));
 }

@@ -5,14 +5,13 @@
 import type { Client } from '../client/client.ts';
 import type { CallOptions } from '../client/requests.ts';
 import type { ClusterStatus } from '../client/routes/cluster.ts';
-import { BACKUP_DESTINATIONS } from '../levels/gates.ts';
 import { messageOf } from '../runtime/errors.ts';
 import { isLasting } from './archive-loop.ts';
 import { BackupError } from './backup-error.ts';
 import type { Machine } from './machine.ts';
 import type { Reporter } from './reporter.ts';
 
-interface Watched extends Pick<ClusterStatus, 'clusterId' | 'level'> {
+interface Watched extends Pick<ClusterStatus, 'clusterId'> {
   readonly backupDestinations?: readonly { readonly name: string }[];
 }
 
@@ -84,10 +83,9 @@ class DestinationWatch {
     const { client, everyMs, formerName, isArchive, name, reporter } = this.#options;
     const call = { timeoutMs: CALL_MS, signal };
     try {
-      const { backupDestinations = [], clusterId, level } = await client.cluster.status(call);
+      const { backupDestinations = [], clusterId } = await client.cluster.status(call);
       this.#clusterId ??= clusterId;
-      const canWatch = level >= BACKUP_DESTINATIONS;
-      if (!canWatch || (isArchive && clusterId !== this.#clusterId)) return false;
+      if (isArchive && clusterId !== this.#clusterId) return false;
       const names = new Set(backupDestinations.map((one) => one.name));
       if (!this.#hasAnnounced && formerName !== undefined && names.has(formerName))
         await client.maintenance.retireDestination(formerName, call);

@@ -1,12 +1,11 @@
 /** Copies a cluster's log into its archive, as long as both have the same timeline. */
 import { hash } from 'node:crypto';
 import { assert } from '../runtime/assert.ts';
-import { HISTORY_HASHES } from '../levels/gates.ts';
 import type { Command, Slot } from '../paxos/command.ts';
 import { type DecodedLog, encodeLogFile, type LogHead } from '../storage/log/log-file.ts';
 import { contentOf } from '../storage/log/log-records.ts';
 import { areOtherRuns, runAt } from '../storage/state/lineage.ts';
-import { isComplete, momentText, type Piece, type Position } from './archive-names.ts';
+import { momentText, type Position } from './archive-names.ts';
 import type { Archive } from './archive.ts';
 import { BackupError } from './backup-error.ts';
 import type { Feed } from './cluster-feed.ts';
@@ -32,8 +31,6 @@ export class LogCopier {
   #dating: Dating = UNDATED;
   /** The cluster's newest run when the archive's files were last compared with its timeline. */
   #compared: { readonly run: number | undefined } | undefined;
-  /** The files stored below cluster level 6, whose names do not have their sizes. */
-  readonly #unsized = new Map<string, { readonly slot: Slot; readonly bytes: number }>();
 
   constructor(options: CopierOptions, archive: Archive, end: Position | undefined) {
     this.#options = options;
@@ -50,14 +47,6 @@ export class LogCopier {
     if (this.#end !== undefined && base.slot < this.#end.slot) throw rolledBack(this.#end.slot);
     await this.#archive.writeLatest(base);
     [this.#end, this.#hasGap, this.#dating] = [base, false, UNDATED];
-  }
-
-  isComplete(piece: Piece): boolean {
-    return isComplete(piece) || this.#unsized.get(piece.name)?.bytes === piece.bytes;
-  }
-
-  forgetSizesUpTo(last: Slot): void {
-    for (const [name, { slot }] of this.#unsized) if (slot <= last) this.#unsized.delete(name);
   }
 
   /**
@@ -120,18 +109,16 @@ export class LogCopier {
 
   async #fetch(from: Slot, end: Position): Promise<DecodedLog | undefined> {
     const log = await this.#options.feed.log(from);
-    if (log !== undefined) this.#admit(log.head, [end], log.commands.at(-1));
+    if (log !== undefined) this.#admit(log.head, [end]);
     return log;
   }
 
-  #admit(head: LogHead, archived: readonly Position[], last?: Command): void {
+  #admit(head: LogHead, archived: readonly Position[]): void {
     this.#archive.refuseOtherCluster(head.clusterId);
     for (const { run, slot } of archived) {
       if (slot > head.last || areOtherRuns(run, runAt(head.runs, slot))) throw rolledBack(slot);
     }
-    // Version 0.5.0 sends no clock.
-    const clusterMs = Math.max(this.clock.clusterMs, last?.timeMs ?? 0);
-    this.clock = head.clock ?? { wallMs: head.wallMs, clusterMs };
+    this.clock = head.clock ?? this.clock;
   }
 
   async #store(log: DecodedLog, part: DatedPart, before: Position): Promise<Position> {
@@ -140,7 +127,7 @@ export class LogCopier {
     const [first, slot] = [before.slot + 1, before.slot + commands.length];
     assert(first >= log.head.first && slot <= log.head.last, 'only fetched slots are archived');
     const state = slot === log.head.last ? log.head.state : undefined;
-    // Below cluster level 5, batches have no time.
+    // Old batches have no wall clock.
     const wallMs = dating.wallMs ?? (hasBatch(commands) ? log.head : before).wallMs;
     const runs = allRuns?.filter(
       (one, at) => one.slot <= slot && (allRuns[at + 1]?.slot ?? first) >= first,
@@ -154,10 +141,7 @@ export class LogCopier {
       wallMs,
       run: runAt(runs, slot),
     };
-    // Version 0.5.0 would overlook a name with a size.
-    const writtenBytes = log.level >= HISTORY_HASHES ? content.length : undefined;
-    const name = await this.#archive.writeLog({ first, writtenBytes, ...end }, content);
-    if (writtenBytes === undefined) this.#unsized.set(name, { slot, bytes: content.length });
+    await this.#archive.writeLog({ first, writtenBytes: content.length, ...end }, content);
     this.storedBytes += file.length;
     this.#dating = dating;
     this.#end = { digest: digestOf(commands.at(-1)), ...end };

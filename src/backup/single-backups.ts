@@ -1,6 +1,6 @@
 /**
  * The single backups in a folder: `synod-TIME-nNUMBER-rREVISION-CLUSTER.backup`. The number orders
- * them, because a clock may be wrong. Names from before version 0.6.0 have only the time.
+ * them, because a clock may be wrong. Old names have only the time.
  */
 import { StorageError } from '../storage/database/storage-error.ts';
 import { inputStream } from '../recovery/input-stream.ts';

@@ -9,7 +9,7 @@ import {
   type UsersRefusal,
 } from '../kv/access/users.ts';
 import type { CommandAnswer } from '../kv/answer.ts';
-import { MAX_KEY_BYTES, SHORT_KEY_BYTES } from '../kv/key.ts';
+import { MAX_KEY_BYTES } from '../kv/key.ts';
 import { MEMORY_REFUSAL } from '../replica/capacity/memory-pressure.ts';
 import type { NotDoneReason } from '../replica/outcomes.ts';
 
@@ -83,7 +83,7 @@ export const FAILURES = {
   removed: ofServer('unavailable', 'the member has been permanently removed from the cluster'),
   levelTooLow: ofServer(
     'unavailable',
-    'the etcd port needs cluster level 3: upgrade every replica, then run "synod upgrade finish" or POST /v1/cluster/level',
+    'this needs a higher cluster level: upgrade every replica, then run "synod upgrade finish" or POST /v1/cluster/level',
   ),
   unreadable: ofServer('unavailable', 'this member could not read its state'),
   tooManyRequests: ofServer('resourceExhausted', 'too many requests'),
@@ -150,10 +150,6 @@ const NOT_DONE: Readonly<Record<NotDoneReason, Failure>> = {
   responsesFull: FAILURES.tooManyRequests,
   removed: FAILURES.removed,
   levelTooLow: FAILURES.levelTooLow,
-  longKey: ofServer(
-    'invalidArgument',
-    `key is too long: a key has at most ${SHORT_KEY_BYTES} bytes below cluster level 6: upgrade every replica, then run "synod upgrade finish"`,
-  ),
 };
 
 export function notDone(reason: NotDoneReason): Failure {

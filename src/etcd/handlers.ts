@@ -1,8 +1,8 @@
 /**
  * Handler types for the etcd services. Before a handler runs, the listener has checked the token,
  * its rate limit, the method's minimum permission, the request's size and shape, and the
- * `hasleader` metadata. For key and lease methods it has also ensured cluster level 3 and revision
- * 1 or later. The handler checks request-specific permissions (call.ts).
+ * `hasleader` metadata. For key and lease methods it has also ensured revision 1 or later. The
+ * handler checks request-specific permissions (call.ts).
  */
 import type { Call } from './call.ts';
 import type { METHODS, MethodName, RequestOf, ResponseOf } from './protocol/methods.ts';

@@ -5,7 +5,7 @@
  *     listener/listener.ts        tells HTTP/2 from HTTP/1.1
  *     http2/connection.ts         turns the frames of HTTP/2 into streams
  *     listener/http2-requests.ts  tells gRPC from JSON
- *     listener/admission.ts       checks the token, the load and the cluster's level
+ *     listener/admission.ts       checks the token and the load
  *     listener/exchange.ts        reads requests and sends responses, within the limits
  *     kv/, watch/, leases/, ...   the handler of the method, which sees only a `Call` (call.ts)
  */

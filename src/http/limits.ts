@@ -33,13 +33,10 @@ export interface HttpLimits extends ApiLimits {
   readonly changedKeys: number;
   /**
    * Maximum number of keys that one command may range-delete without returning them (`prev`), or
-   * scan for range guards. Applies from cluster level 5.
+   * scan for range guards.
    */
   readonly deletedKeys: number;
-  /**
-   * Maximum number of keys that a transaction may scan to count, sort or filter. Below cluster
-   * level 5, keys scanned for range guards count too.
-   */
+  /** Maximum number of keys that a transaction may scan to count, sort or filter. */
   readonly scannedKeys: number;
   readonly listItems: number;
   readonly listItemsByDefault: number;

@@ -3,9 +3,9 @@
  *
  *   format (1 byte)  [round  leader  [wallMs]]  number of commands  then for each: length  bytes
  *
- * Format 2 has the ballot in which the batch was first proposed (applier/stamp.ts). Format
- * 1, used below cluster level 4, has none. Format 3, from level 5, adds the leader's wall clock.
- * That time is used for point-in-time restores, and never affects what a command does.
+ * Format 1 has no ballot. Format 2 has the one in which the batch was first proposed
+ * (applier/stamp.ts), and format 3 adds the leader's wall clock. That time is used for
+ * point-in-time restores, and never affects what a command does.
  */
 import { ByteReader, ByteWriter, countLength } from './bytes.ts';
 

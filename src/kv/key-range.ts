@@ -42,17 +42,14 @@ export function keyAfter(key: Key): Key {
  * can be longer because clients resume after a key by appending a byte. Returns `undefined` if the
  * range starts after the last possible key.
  */
-export function withShortBounds(
-  { end, start }: KeyRange,
-  maxBytes = MAX_KEY_BYTES,
-): KeyRange | undefined {
-  const from = shortBound(start, maxBytes);
+export function withShortBounds({ end, start }: KeyRange): KeyRange | undefined {
+  const from = shortBound(start);
   if (from === undefined) return undefined;
-  return { start: from, end: end === undefined ? undefined : shortBound(end, maxBytes) };
+  return { start: from, end: end === undefined ? undefined : shortBound(end) };
 }
 
-function shortBound(bound: Key, maxBytes: number): Key | undefined {
-  return bound.length <= maxBytes ? bound : prefixEnd(bound.slice(0, maxBytes));
+function shortBound(bound: Key): Key | undefined {
+  return bound.length <= MAX_KEY_BYTES ? bound : prefixEnd(bound.slice(0, MAX_KEY_BYTES));
 }
 
 export function hasPrefix(key: Key, prefix: Key): boolean {

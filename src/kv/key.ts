@@ -8,8 +8,6 @@ export type Key = string;
 export const MIN_KEY_BYTES = 1;
 /** Any two keys must fit into one page of the index, with their entries (storage/engine/index). */
 export const MAX_KEY_BYTES = 1536;
-/** The limit below cluster level 6 (long-keys.ts). */
-export const SHORT_KEY_BYTES = 1024;
 
 /** The highest byte, and so the highest character code in a key. */
 const MAX_BYTE = 0xff;

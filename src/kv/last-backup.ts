@@ -3,7 +3,7 @@
  * replicated state, so every replica can raise the alarm when backups stop, also after a restart.
  *
  *   B  wallMs  everyMs
- *   D  for each destination: name  isGood  wallMs  everyMs    (from cluster level 7)
+ *   D  for each destination: name  isGood  wallMs  everyMs
  */
 import type { Applied, Moment, View } from './apply-context.ts';
 import { ByteReader, type ByteSink, written } from './bytes.ts';

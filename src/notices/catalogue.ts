@@ -229,7 +229,6 @@ export const CATALOGUE = {
   member_unreachable: 'the leader cannot reach replica {replica}',
   member_behind:
     'replica {replica} is {lag} slots behind; it can become a voter when it is at most {maxLag} behind',
-  upgrade_needed: 'this needs level {level} of the cluster',
   versions_unknown:
     'replica {replicas} does not answer, so its version is not known; start it, or remove it from the cluster',
   versions_too_old:

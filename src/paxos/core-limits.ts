@@ -30,6 +30,8 @@ export interface CoreLimits {
    * (reads/clock-drift.ts).
    */
   readonly leaseDriftPerMille: number;
+  /** Whether a new leader sends heartbeats as soon as its `NOOP` is chosen. It only saves time. */
+  readonly announcesNoop: boolean;
 }
 
 export const DEFAULT_CORE_LIMITS: CoreLimits = {
@@ -42,4 +44,5 @@ export const DEFAULT_CORE_LIMITS: CoreLimits = {
   promisePartBytes: 1024 * 1024,
   leaseGrantMs: 0,
   leaseDriftPerMille: 50,
+  announcesNoop: true,
 };

@@ -55,7 +55,7 @@ export interface Membership {
   readonly quorums: QuorumSizes;
   /** The sizes to return to once the joining members have their votes. No quorum depends on it. */
   readonly intendedQuorums?: IntendedQuorums;
-  /** The cluster level; absent at level 1. Read it with `levelOf`. */
+  /** The cluster level. Read it with `levelOf`. */
   readonly level?: Level;
 }
 

@@ -133,7 +133,7 @@ export interface Heartbeat {
   readonly sentAtMs?: number;
   /** A bound on the staleness of `chosenUpTo`; absent if unknown (reads/freshness.ts). */
   readonly fresh?: Freshness;
-  /** Cluster time; absent at cluster level 1. */
+  /** Cluster time; absent until the leader's `NOOP` is chosen. */
   readonly timeMs?: number;
   readonly grant?: MemberLeaseGrant;
 }
@@ -255,7 +255,7 @@ export interface TakeOver {
   readonly chosenUpTo: Slot;
   /**
    * The leader's highest proposed slot. If it has proposed more since, this message is stale.
-   * Defaults to `chosenUpTo`, and is always absent below cluster level 4.
+   * Defaults to `chosenUpTo`.
    */
   readonly proposedUpTo?: Slot | undefined;
 }
@@ -283,19 +283,19 @@ export interface Status {
   /** Whether the sender may have lost votes from its log, and so does not vote (lost-votes/). */
   readonly suspect: boolean;
   readonly disk: CapacityLevel;
-  /** Memory pressure from the stored keys; absent if there is none, or below cluster level 4. */
+  /** Memory pressure from the stored keys; absent if there is none. */
   readonly memory?: CapacityLevel;
-  /** Memory pressure of stored responses; absent if there is none, or below cluster level 5. */
+  /** Memory pressure of stored responses; absent if there is none. */
   readonly responseMemory?: CapacityLevel;
   /**
-   * The sender's recent peak disk latency; absent if its disk is fast, or below cluster level 4.
+   * The sender's recent peak disk latency; absent if its disk is fast.
    */
   readonly slowDiskMs?: number;
-  /** Subscribes to the leader's commit notifications (`announce`). Absent below cluster level 5. */
+  /** Subscribes to the leader's commit notifications (`announce`). */
   readonly subscribed?: true;
-  /** Watches or locks wait at the sender, so it wants the votes too. Absent below level 7. */
+  /** Watches or locks wait at the sender, so it wants the votes too. */
   readonly watched?: true;
-  /** From a leader to a distant follower: the round trip between them. Absent below level 6. */
+  /** From a leader to a distant follower: the round trip between them. */
   readonly roundTripMs?: number;
   /** The sender holds the read lease that the membership allows it. For display only. */
   readonly holdsLease?: true;

@@ -333,7 +333,7 @@ export class Housekeeping {
     diskPressure.tick();
     this.#options.preferredLeader.tick(nowMs);
     this.#options.autoRejoin?.tick(nowMs);
-    this.#options.memoryPressure.tick(nowMs);
+    this.#options.memoryPressure.tick();
     this.#options.spaceRecovery.tick(nowMs);
     peers.sendStatus(loop.core, store.revision, diskSpeed.slowMs);
   }

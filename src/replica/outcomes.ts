@@ -22,12 +22,10 @@ export type NotDoneReason =
   | 'diskFull'
   /** Key memory is full. Only writes that could create a key are refused. */
   | 'memoryFull'
-  /** No memory is left to store responses for new idempotency keys. From cluster level 5 on. */
+  /** No memory is left to store responses for new idempotency keys. */
   | 'responsesFull'
   /** This replica is no longer a member of its cluster. */
   | 'removed'
-  /** A key is longer than the cluster's level allows (kv/long-keys.ts). */
-  | 'longKey'
   /** The cluster's level does not allow this operation yet (levels/gates.ts). */
   | 'levelTooLow';
 
@@ -40,10 +38,7 @@ export type WriteOutcome =
 export type UnknownReason =
   | 'deadline'
   /** This replica stopped, or replaced its state, before it had applied the write. */
-  | 'interrupted'
-  /** A leader change leaves the outcome unknown only below cluster level 4 (applier/stamp.ts). */
-  | 'leaderLost'
-  | 'steppedDown';
+  | 'interrupted';
 
 export interface Granted {
   readonly type: 'granted';
@@ -76,7 +71,7 @@ export interface WriteOptions {
    * `forbidden` when it is applied.
    */
   readonly by?: Sender | undefined;
-  /** Text for the history (kv/authorship.ts). Below level 8, a write that has one is refused. */
+  /** Text for the history (kv/authorship.ts). */
   readonly note?: string | undefined;
   /** Whether the client wants a trace of this write. */
   readonly trace?: boolean | undefined;

@@ -1,6 +1,4 @@
 /** Fails pending requests that have passed their deadline or waited too long for a leader. */
-import { WRITE_RESUBMISSION } from '../levels/gates.ts';
-import { levelOf } from '../paxos/cluster-level.ts';
 import type { CoreState } from '../paxos/core-state.ts';
 import type { NotDoneReason } from './outcomes.ts';
 import type { PendingReads } from './reads/pending-reads.ts';
@@ -17,8 +15,8 @@ export interface Swept {
 }
 
 /** Whether a request waits until its deadline for a leader to be elected, or fails early. */
-export function waitsForLeader({ membership }: CoreState, { requiresLeader }: Request): boolean {
-  return requiresLeader !== true && levelOf(membership) >= WRITE_RESUBMISSION;
+export function waitsForLeader({ requiresLeader }: Request): boolean {
+  return requiresLeader !== true;
 }
 
 /** Fails overdue requests. `leaderlessMs` is how long this replica has been without a leader. */
@@ -32,7 +30,7 @@ export function sweepRequests(
   reads.expire(nowMs, late);
   if (leaderlessMs <= limits.noLeaderMs) return;
   const reason: NotDoneReason = core.isNamed ? 'noLeader' : 'removed';
-  const isRefused = (request: Request): boolean => !core.isNamed || !waitsForLeader(core, request);
+  const isRefused = (request: Request): boolean => !core.isNamed || !waitsForLeader(request);
   writes.refuse(reason, isRefused);
   reads.refuse(reason, isRefused);
 }

@@ -14,8 +14,8 @@ const sleep = (ms: number, signal?: AbortSignal) =>
     signal?.addEventListener('abort', () => resolve());
   });
 
-function start(isArchive: boolean, work: () => Promise<void>, level = 7) {
-  const cluster = { clusterId: 'first', level, backupDestinations: [] as { name: string }[] };
+function start(isArchive: boolean, work: () => Promise<void>) {
+  const cluster = { clusterId: 'first', backupDestinations: [] as { name: string }[] };
   const client = {
     cluster: { status: async () => cluster },
     maintenance: {
@@ -33,14 +33,12 @@ function start(isArchive: boolean, work: () => Promise<void>, level = 7) {
 test.for([
   { kind: 'an archive', isArchive: true, afterRestore: 0 },
   { kind: 'a schedule', isArchive: false, afterRestore: 1 },
-])('$kind that hangs is announced once, after the upgrade', async ({ afterRestore, isArchive }) => {
-  const { cluster } = start(isArchive, () => new Promise(() => {}), 6);
+])('$kind that hangs is announced once', async ({ afterRestore, isArchive }) => {
+  const { cluster } = start(isArchive, () => new Promise(() => {}));
   const announced = async () => {
     await vi.advanceTimersByTimeAsync(100_000);
     return cluster.backupDestinations.length;
   };
-  expect(await announced()).toBe(0);
-  cluster.level = 7;
   expect(await announced()).toBe(1);
   Object.assign(cluster, { clusterId: 'restored', backupDestinations: [] });
   expect(await announced()).toBe(afterRestore);

@@ -112,17 +112,3 @@ test('an error about a long list gives both lengths', () => {
   const { error } = schema.safeParse({ rules: [1, 2, 3] }, { reportInput: true });
   expect(error?.issues.map(describeIssue)).toEqual(['`rules` must have at most 2 elements, not 3']);
 });
-
-test('below level 6, the limits give the shorter key length, and a refusal says to upgrade', async () => {
-  const { level } = http.replica;
-  http.replica.level = 5;
-  const limits = await fetch(`http://127.0.0.1:${http.port}/v1/limits`);
-  http.replica.level = level;
-  expect(await limits.json()).toMatchObject({ keyBytes: 1024 });
-  http.replica.plannedWrites.push({ type: 'notApplied', reason: 'longKey' });
-  const put = await fetch(`http://127.0.0.1:${http.port}/v1/kv/${'k'.repeat(1025)}`, {
-    method: 'PUT',
-  });
-  const detail = expect.stringContaining('synod upgrade finish');
-  expect(await put.json()).toMatchObject({ code: 'key_too_long', max: 1024, actual: 1025, detail });
-});

@@ -122,9 +122,9 @@ describe('a write with a key', () => {
   });
 
   test.each(['/v1/kv/n?incr=1', '/v1/kv/n?incr=1&timeout=2s'])(
-    'finds the response that release 1af4307 stored for %s',
+    'finds the response that the last release stored for %s',
     async (target) => {
-      const idempotency = { key: 'k', hash: releasedHash('POST', target) };
+      const idempotency = { key: 'k', hash: releasedHash('POST', '/v1/kv/n?incr=1') };
       const operation = { type: 'increment', key: 'n', by: 1 } as const;
       await new Promise((resolve) => {
         http.replica.write(operation, { deadlineMs: 1000, idempotency }, resolve);
@@ -135,22 +135,8 @@ describe('a write with a key', () => {
     },
   );
 
-  test('stores the response as release 1af4307 does while replicas of that release may get a repetition', async () => {
-    const target = '/v1/kv/n?incr=1&timeout=2s';
-    const idempotency = { key: 'k', hash: releasedHash('POST', target) };
-    const operation = { type: 'increment', key: 'n', by: 1 } as const;
-    http.replica.level = 1;
-    await send('k', { target });
-    const outcome = await new Promise((resolve) => {
-      http.replica.write(operation, { deadlineMs: 1000, idempotency }, resolve);
-    });
-    expect(outcome).toMatchObject({ type: 'applied', answer: { type: 'replayed' } });
-    http.replica.level = 2;
-    expect((await send('k', { target })).headers.get('idempotency-replayed')).toBe('true');
-  });
-
   test('has an unknown outcome if only this attempt is known to have failed', async () => {
-    http.replica.plannedWrites.push({ type: 'unknown', reason: 'leaderLost' });
+    http.replica.plannedWrites.push({ type: 'unknown', reason: 'interrupted' });
     const first = await send('k');
     expect([first.status, JSON.parse(first.body).outcome]).toEqual([504, 'unknown']);
     const reasons = [

@@ -2,7 +2,6 @@
  * The real applier and engine on a disk in memory (applied-log.ts), without Paxos. A test scripts
  * what the cluster would decide: the leader, the time, and requests that fail or hang.
  */
-import { AUTHORS } from '../../src/levels/gates.ts';
 import type { Leader, ReplicaApi, ReplicaStatus } from '../../src/host/api.ts';
 import type { LogEntry, LogRange, LogResult } from '../../src/replica/log/log-entries.ts';
 import type { BackupOutcome } from '../../src/replica/state/backup.ts';
@@ -47,7 +46,6 @@ import type { StateOptions } from '../../src/storage/state/state-options.ts';
 import { MemoryDatabase } from '../harness/memory-storage/memory-database.ts';
 import { open } from '../storage/engine/engines.ts';
 import { AppliedLog, BALLOT } from './applied-log.ts';
-import { levelNeededBy } from '../../src/levels/operation-levels.ts';
 
 const MEMBERS = [1, 2, 3];
 
@@ -165,7 +163,7 @@ export class MemoryReplica implements ReplicaApi {
   write(operation: Operation, options: WriteOptions, done: WriteDone): void {
     this.writes += 1;
     this.writeDeadlines.push(options.deadlineMs);
-    const planned = this.plannedWrites.shift() ?? this.#levelRefusal(operation, options.note);
+    const planned = this.plannedWrites.shift();
     const { by, fence, idempotency, note } = options;
     const told = options.trace === true ? this.trace : undefined;
     const run = (): void => {
@@ -187,11 +185,6 @@ export class MemoryReplica implements ReplicaApi {
   #catchUp(): void {
     for (const operation of this.unapplied.splice(0))
       this.log.append({ operation, by: { name: ADMIN } });
-  }
-
-  #levelRefusal(operation: Operation, note: string | undefined): WriteOutcome | undefined {
-    const isRefused = this.level < (note === undefined ? levelNeededBy(operation) : AUTHORS);
-    return isRefused ? { type: 'notApplied', reason: 'levelTooLow' } : undefined;
   }
 
   read(options: ReadOptions, done: (grant: ReadGrant) => void): void {

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { notDone } from '../../src/http/response/outcome.ts';
 import { NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
 import { puts } from '../replica/engine-applier.ts';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
@@ -317,6 +318,11 @@ describe('delete', () => {
 });
 
 describe('outcomes', () => {
+  test('a write that needs a higher level is told how to raise it', () => {
+    const { code, detail } = notDone('levelTooLow');
+    expect([code, detail]).toEqual(['level_too_low', expect.stringContaining('upgrade finish')]);
+  });
+
   test.each([
     [{ type: 'notApplied', reason: 'noLeader' }, 503, 'no_leader', 'not_applied', true],
     [{ type: 'notApplied', reason: 'overloaded' }, 503, 'overloaded', 'not_applied', true],
@@ -325,8 +331,6 @@ describe('outcomes', () => {
     [{ type: 'notApplied', reason: 'closing' }, 503, 'closing', 'not_applied', true],
     [{ type: 'unknown', reason: 'deadline' }, 504, 'timed_out', 'unknown', false],
     [{ type: 'unknown', reason: 'interrupted' }, 504, 'interrupted', 'unknown', false],
-    [{ type: 'unknown', reason: 'leaderLost' }, 504, 'leader_lost', 'unknown', false],
-    [{ type: 'unknown', reason: 'steppedDown' }, 504, 'stepped_down', 'unknown', false],
   ] as const)('%j responds with %i %s', async (planned, status, code, outcome, retryable) => {
     http.replica.plannedWrites.push(planned);
     const response = await put('a', '1');
@@ -345,7 +349,7 @@ describe('outcomes', () => {
   });
 
   test('a write with an unknown outcome is retryable if it has an idempotency key', async () => {
-    http.replica.plannedWrites.push({ type: 'unknown', reason: 'leaderLost' });
+    http.replica.plannedWrites.push({ type: 'unknown', reason: 'interrupted' });
     const response = await send('PUT', '/v1/kv/a', {
       headers: { 'Idempotency-Key': 'k' },
       body: '1',

@@ -133,9 +133,3 @@ test.each([
     detail: expect.stringMatching(reason),
   });
 });
-
-test('a cluster below level 6 says how to get quotas', async () => {
-  const { replica, store } = await startStore();
-  replica.plannedWrites.push({ type: 'notApplied', reason: 'levelTooLow' });
-  await expect(store.quotas.set('a/', NO_KEYS)).rejects.toThrow(/level 6.*upgrade finish/);
-});

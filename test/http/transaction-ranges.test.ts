@@ -207,26 +207,3 @@ test('the log shows a transaction as it can be sent', async () => {
   expect(await api.transact(sent)).toMatchObject({ succeeded: true });
   expect((await api.commands()).at(-1)).toEqual({ id: expect.any(String), op: 'txn', ...sent });
 });
-
-test('below level 3, only what is new is refused, and the error says what to do', async () => {
-  http.replica.level = 2;
-  const refusals = [
-    await api.transact({ if: [{ key: 'a', createRevision: 2 }], then: [] }),
-    await api.ask('DELETE', '/v1/kv?start=b'),
-    await api.ask('POST', '/v1/leases', { ttl: '1s', id: '9' }),
-    await api.ask('POST', '/v1/compact', { revision: 1 }),
-  ];
-  for (const refusal of refusals) {
-    expect(refusal).toMatchObject({ status: 409, code: 'level_too_low', retryable: false });
-    expect(refusal.detail).toMatch(/level 3 .* version 0\.3\.0 .* POST \/v1\/cluster\/level/);
-  }
-  const plain = { op: 'list', order: 'key', descending: false, count: false };
-  const then = [
-    plain,
-    { ...put('a'), prev: false },
-    { op: 'deletePrefix', prefix: 'c', prev: false },
-  ];
-  expect(await api.transact({ then })).toMatchObject({ status: 200 });
-  expect(await api.keys('&order=revision')).toEqual(['b/2', 'b/1', 'a']);
-  expect(await api.ask('DELETE', '/v1/kv?prefix=b/')).toMatchObject({ deleted: 2 });
-});

@@ -4,7 +4,7 @@ import { holdsLeaderLease } from '../../src/paxos/leader-lease/holding.ts';
 import { Cores, type CoresOptions } from './cores.ts';
 
 function led(options: Partial<CoresOptions> = {}): Cores {
-  const cores = new Cores({ replicas: 3, level: 6, ...options });
+  const cores = new Cores({ replicas: 3, ...options });
   cores.nowMs = 1_000;
   cores.elect(1);
   return cores;

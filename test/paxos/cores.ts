@@ -42,7 +42,6 @@ export interface CoresOptions {
   readonly quorums?: QuorumSizes;
   /** The possible holders of read leases, with the length of each. */
   readonly readLeasesMs?: Readonly<Record<ReplicaId, number>>;
-  readonly level?: Membership['level'];
   readonly limits?: Partial<CoreLimits>;
   /** If false, the test itself reports slots as `applied`. */
   readonly applies?: boolean;
@@ -64,8 +63,7 @@ export class Cores {
   readonly sent: Envelope[] = [];
 
   constructor(options: CoresOptions) {
-    const { level } = options;
-    this.membership = { ...foundingMembership(options), ...(level && { level }) };
+    this.membership = foundingMembership(options);
     this.limits = { ...DEFAULT_CORE_LIMITS, ...options.limits };
     this.#applies = options.applies ?? true;
     for (const { id } of this.membership.members) this.#start(id, [], 0);

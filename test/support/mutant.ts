@@ -27,7 +27,7 @@ const PROJECT = resolve(import.meta.dirname, '../..');
 export async function importMutant<Exports>(
   mutations: readonly Mutation[],
   modules: readonly string[],
-  folders: readonly string[] = ['paxos'],
+  folders: readonly string[] = ['paxos', 'runtime'],
 ): Promise<Exports> {
   const directory = await copyMutant(mutations, folders);
   try {

@@ -13,7 +13,6 @@ const NAME_IDENTITY = 'name the file with its private key:  --identity FILE';
 /** Installed units do not restart after status 2, so it is for what a restart cannot cure. */
 const PROBLEMS: Readonly<Record<BackupProblem, readonly [status: number, ...hints: string[]]>> = {
   interrupted: [EXIT.notDone],
-  'cluster-too-old': [EXIT.failed, 'until they are upgraded, use --every instead of --follow'],
   'other-cluster': [
     EXIT.usage,
     'a new or restored cluster needs a new archive: name another path',

@@ -1,7 +1,6 @@
 /** Simulated Multi-Paxos replicas (R1, R2...), each running the server's real Paxos core. */
 import { assert } from '../../runtime/assert.ts';
 import { type Ballot, formatBallot, isHigher, ZERO_BALLOT } from '../../paxos/ballot.ts';
-import { FIRST_LEVEL, levelPart, NEWEST_LEVEL } from '../../paxos/cluster-level.ts';
 import type { Slot } from '../../paxos/command.ts';
 import { DEFAULT_CORE_LIMITS } from '../../paxos/core-limits.ts';
 import { NOTHING_RECOVERED } from '../../paxos/core-state.ts';
@@ -153,7 +152,12 @@ export class Replicas implements Processes<LogMessage> {
     const { core, effects } = startCore({
       self: idOf(name),
       membership: this.#membership,
-      limits: { ...DEFAULT_CORE_LIMITS, ...this.#setting.limits },
+      limits: {
+        ...DEFAULT_CORE_LIMITS,
+        // Only clients gain from it. Saved links name messages by number, so none may be added.
+        announcesNoop: this.#setting.hasClients === true,
+        ...this.#setting.limits,
+      },
       recovered: {
         ...NOTHING_RECOVERED,
         promised,
@@ -317,7 +321,7 @@ function commandsIn(effects: readonly Effect[]): readonly string[] {
   });
 }
 
-function membershipOf({ actors: names, hasClients }: Setting): Membership {
+function membershipOf({ actors: names }: Setting): Membership {
   return {
     clusterId: '0'.repeat(32),
     epoch: 1,
@@ -329,7 +333,6 @@ function membershipOf({ actors: names, hasClients }: Setting): Membership {
       clientUrl: '',
     })),
     quorums: majorities(names.length),
-    ...levelPart(hasClients === true ? NEWEST_LEVEL : FIRST_LEVEL),
   };
 }
 

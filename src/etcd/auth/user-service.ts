@@ -13,7 +13,6 @@ import {
   type UsersChange,
 } from '../../kv/access/users.ts';
 import { keyFromText } from '../../kv/key.ts';
-import { USERS_AND_ROLES } from '../../levels/gates.ts';
 import type { Call } from '../call.ts';
 import { Failure, FAILURES, ofServer, USERS_FAILURES } from '../failures.ts';
 import type { Handlers } from '../handlers.ts';
@@ -43,10 +42,6 @@ const HASHED_PASSWORD = ofServer(
 const PASSWORD_LOCKED = ofServer(
   'failedPrecondition',
   'this user was added with --no-password: to give it one, delete it and add it again',
-);
-const LEVEL_TOO_LOW = ofServer(
-  'failedPrecondition',
-  'users and roles need cluster level 4: upgrade every replica, then run "synod upgrade finish"',
 );
 const NO_MANAGER = ofServer(
   'permissionDenied',
@@ -162,8 +157,6 @@ function mayManage(call: Changing): boolean {
 }
 
 export function changeAccess(call: Changing, operation: AccessOperation): void {
-  const level = call.replica.briefStatus()?.level ?? USERS_AND_ROLES;
-  if (operation.type === 'usersChange' && level < USERS_AND_ROLES) return call.fail(LEVEL_TOO_LOW);
   asManager(call, () =>
     call.write(operation, ({ revision }) => call.respond({ header: call.header(revision) })),
   );

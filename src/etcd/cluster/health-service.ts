@@ -2,7 +2,6 @@
  * The gRPC health service. As in etcd, an empty service name checks only the process. A named
  * service mirrors `/health`.
  */
-import { ETCD_OPERATIONS } from '../../levels/gates.ts';
 import { CODE, Failure } from '../failures.ts';
 import type { CallOf, Handlers } from '../handlers.ts';
 import type { PortContext } from '../port-context.ts';
@@ -24,9 +23,8 @@ export const HEALTH_SERVICE: Handlers = {
 
 /** Why the replica is unhealthy, or an empty string. Kept vague, because anyone may ask. */
 export function illnessOf({ isClosing, replica }: PortContext): string {
-  const { leader, level, ready } = replica.status();
+  const { leader, ready } = replica.status();
   if (leader === undefined) return 'RAFT NO LEADER';
-  if (level < ETCD_OPERATIONS) return 'CLUSTER LEVEL TOO LOW';
   return ready && !isClosing ? '' : 'NOT READY';
 }
 

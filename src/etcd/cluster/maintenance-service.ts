@@ -55,7 +55,7 @@ function statusOf(call: CallOf<'Status'>, stateBytes: number): ResponseOf<'Statu
   };
 }
 
-/** Defragments only this replica, as in etcd, but keeps serving. A no-op on the legacy store. */
+/** Defragments only this replica, as in etcd, but keeps serving. */
 function defragment(call: CallOf<'Defragment'>): void {
   const { reclaimer } = call.replica.store;
   if (reclaimer === undefined) return call.respond({ header: call.header() });

@@ -4,7 +4,6 @@
  * The URL of a member that is down comes from this replica's disk, or else from another member.
  */
 import type { ReplicaId } from '../../paxos/ballot.ts';
-import { ETCD_OPERATIONS } from '../../levels/gates.ts';
 import type { MemberStatus } from '../../replica/peers/peers.ts';
 import type { EtcdUrl, MemberEtcdUrl } from '../../transport/messages/probe-messages.ts';
 import type { EtcdReplica } from '../port-context.ts';
@@ -59,9 +58,6 @@ export class MemberUrls {
 
   /** Asks peers whose URL is unknown or stale, and waits at most `WAIT_MS` for them. */
   async refresh(): Promise<void> {
-    const { level } = this.#options.replica.status();
-    // At lower cluster levels, a peer may run a version that does not support this request.
-    if (level < ETCD_OPERATIONS) return;
     const peers = this.#peers;
     const knowsAll = peers.every((peer) => this.#knownOf(peer) !== undefined);
     const responses = peers

@@ -1,6 +1,6 @@
 /**
  * Keeps the members' etcd URLs across restarts. The file is only a cache: a replica runs without
- * it, and versions before 0.6.0 ignore it. Writes are asynchronous, because the disk may hang.
+ * it. Writes are asynchronous, because the disk may hang.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { streamDurableFile } from '../../runtime/durable-file.ts';

@@ -42,7 +42,7 @@ const MAX_DELETE_MS = 60_000;
 const LARGE_DELETE = ofServer(
   'invalidArgument',
   `request is too large: one request deletes at most ${MAX_DELETED_KEYS} keys, and fewer with ` +
-    'prev_kv, with very many leases or below cluster level 5; "synod del" deletes a range of any size',
+    'prev_kv or with very many leases; "synod del" deletes a range of any size',
 );
 
 const NO_SPACE_TO_DELETE = ofServer(

@@ -11,7 +11,6 @@ import {
   mayWriteAccess,
   mayWriteCluster,
 } from '../../kv/access/rules.ts';
-import { ETCD_OPERATIONS } from '../../levels/gates.ts';
 import { Call, type CallHead, type Wire } from '../call.ts';
 import { denied, type Failure, FAILURES, notDone, ofServer } from '../failures.ts';
 import { Connection } from '../http2/connection.ts';
@@ -189,7 +188,6 @@ function refusalOf(
   if (isHealthCheck(method)) return undefined;
   const status = replica.briefStatus();
   if (status === undefined) return FAILURES.noLeader;
-  if (status.level < ETCD_OPERATIONS) return FAILURES.levelTooLow;
   if (replica.isRemoved()) return FAILURES.removed;
   // Tolerate a short time without a leader: the Go client reopens a stream as soon as its member
   // dies, which is exactly when the others hold an election.

@@ -1,7 +1,7 @@
 /**
  * A single-key watch that may start before the oldest retained revision, provided that the key has
  * not changed since, so that no event is missed. The key's item alone proves that, so it works
- * where storage/engine/history-gap.ts cannot tell: among many deleted keys, or in a legacy store.
+ * where storage/engine/history-gap.ts cannot tell: among many deleted keys.
  */
 import { RangeScan, type Walk } from '../../api/range-scan.ts';
 import type { WatchOptions } from '../../host/watches/watch-index.ts';

@@ -252,7 +252,7 @@ const USER_RATES = {
   ...change,
   id: 'setUserRates',
   summary: 'Replace the rates of an etcd user',
-  description: 'They apply on both ports, like those of a token. Needs cluster level 7.',
+  description: 'They apply on both ports, like those of a token.',
   pathParameter: { name: 'name', description: 'The name of a user.', schema: { type: 'string' } },
   body: { type: 'json', schema: setUserRatesSchema, limit: 'jsonBytes' },
   responses: {

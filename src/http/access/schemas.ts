@@ -43,7 +43,7 @@ const ruleShape = {
   locks: z.string().optional().describe('locks whose name has this prefix'),
   locks64: prefix64,
   leases: all.describe('all leases; ending one deletes its keys'),
-  ownLeases: all.describe('the leases that this token has created; needs cluster level 7'),
+  ownLeases: all.describe('the leases that this token has created'),
   cluster: all.describe(
     '`read`: status, metrics, log and events; `write`: members, leader, level and backups',
   ),
@@ -107,7 +107,7 @@ export const createTokenSchema = closedObject({
     .string()
     .optional()
     .describe(
-      'declares the token with this secret: `synod_NAME_`, and 32 random bytes in base64url. Needs cluster level 7',
+      'declares the token with this secret: `synod_NAME_`, and 32 random bytes in base64url',
     ),
 })
   .describe('The token to create.')

@@ -37,11 +37,7 @@ const Member = z.object({
   memory: z.enum(['ok', 'low', 'full']).describe('whether it has enough memory for more keys'),
   version: z.string(),
   reachable: z.boolean(),
-  readLeaseMs: z
-    .int()
-    .min(0)
-    .optional()
-    .describe('the length of its read lease; 0 if that is off, absent before 0.6.0'),
+  readLeaseMs: z.int().min(0).optional().describe('the length of its read lease; 0 if that is off'),
   holdsReadLease: z.boolean().optional().describe('whether it holds that lease now'),
   priority: z.int().optional().describe('the healthy voter with the highest priority leads'),
 });
@@ -265,7 +261,7 @@ export const compactSchema = closedObject({
     .boolean()
     .optional()
     .describe(
-      `if the store is below that revision, it jumps there; at most ${MAX_RAISED_REVISION}. Needs cluster level 8`,
+      `if the store is below that revision, it jumps there; at most ${MAX_RAISED_REVISION}`,
     ),
 })
   .describe('How much history to discard.')

@@ -58,7 +58,6 @@ export const DELETE_RANGE = {
     'invalid_key',
     'too_many_keys',
     'result_too_large',
-    'level_too_low',
   ],
   example: { query: '?prefix=user/' },
 } as const satisfies RouteSpec;
@@ -98,10 +97,7 @@ function checkBounds(bounds: Bounds, all: boolean): void {
     throw invalid('all', 'can only be used with an empty `prefix` or `start`');
 }
 
-/**
- * Builds the delete operation. Uses a transaction only for `start`, `end` or `prev`, since a plain
- * prefix delete works at every cluster level.
- */
+/** Builds the delete operation. Only `start`, `end` and `prev` need a transaction. */
 function deletionOf(bounds: Bounds, prev: boolean): DeleteRange | Transaction {
   if (!prev && !hasEnds(bounds)) return { type: 'deleteRange', prefix: bounds.prefix ?? '' };
   const action = { type: 'deleteKeys', ...rangeOfAction(bounds), prev } as const;

@@ -225,10 +225,7 @@ function parseListOptions(query: ListQuery, isStream: boolean): ListOptions {
   return { ...listOptions, count: query.flag('withCount') };
 }
 
-/**
- * The sort order and filter as input to the cursor's hash. Empty if the list has neither, so that
- * its cursors stay compatible with replicas on older versions.
- */
+/** The sort order and filter as input to the cursor's hash. Empty if the list has neither. */
 function digestParts({ filter, order }: ListOptions): readonly string[] {
   return filter === undefined && order === undefined ? [] : [JSON.stringify([order, filter])];
 }

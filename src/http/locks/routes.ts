@@ -12,7 +12,6 @@ import type { Key } from '../../kv/key.ts';
 import { leaseKey, lockKey } from '../../kv/leases/lease-records.ts';
 import { lockOf, storedLease } from '../../kv/leases/lease-draft.ts';
 import { positionOf } from '../../kv/leases/lock-and-lease-grants.ts';
-import { LAZY_QUEUES, LOCK_TICKETS } from '../../levels/gates.ts';
 import type { WriteOutcome } from '../../replica/outcomes.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { type Done, lockBusy, lockFree, replyOf, unknownOutcome } from '../response/outcome.ts';
@@ -99,7 +98,6 @@ const ACQUIRE = {
     'lock_held',
     'lock_queue_full',
     'too_many_leases',
-    'level_too_low',
   ],
   problemHeaders: { 409: ['Retry-After'] },
   example: {
@@ -188,8 +186,8 @@ function serveAcquire(exchange: HttpExchange): void {
   const writeOptions = parseWriteOptions(parseQuery(exchange, ACQUIRE.query));
   if (redirectsToLeader(exchange)) return;
   readJson(exchange, ACQUIRE.body.schema, ({ ticket, ttl: ttlMs, wait = 0 }, body) => {
-    const { limits, replica } = exchange.context;
-    const stays = prefersToStayQueued(exchange) && replica.status().level >= LOCK_TICKETS;
+    const { limits } = exchange.context;
+    const stays = prefersToStayQueued(exchange);
     const waitMs = Math.min(
       wait,
       limits.waitMs,
@@ -263,8 +261,7 @@ function leave(
   done: (outcome: WriteOutcome) => void = () => undefined,
 ): void {
   const deadlineMs = context.limits.requestMs;
-  const hint = context.replica.status().level >= LAZY_QUEUES ? { position } : {};
-  const operation = { type: 'lockLeave', name, waiter, givesBack, ...hint } as const;
+  const operation = { type: 'lockLeave', name, waiter, givesBack, position } as const;
   // Leave the queue as the admin, since the client's token may have been revoked while it waited.
   const by = context.access.isOn ? { name: ADMIN } : undefined;
   context.replica.write(operation, { deadlineMs, idempotency, by }, (outcome) => done(outcome));

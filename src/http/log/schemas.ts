@@ -24,7 +24,7 @@ const membership = z.object({
     .extend({ voters: z.int() })
     .optional()
     .describe('while a voter rejoins: the sizes that apply again with this many voters'),
-  level: z.int().optional().describe('the level of the epoch; level 1 if absent'),
+  level: z.int().optional().describe('the level of the epoch; the first if absent'),
 });
 
 const logged = z
@@ -46,7 +46,7 @@ export const logEntrySchema = z
         ballot: ballot
           .optional()
           .describe(
-            'From level 4: the ballot in which it was first proposed. The batch is void if an earlier `noop` of its epoch has a higher one.',
+            'The ballot in which it was first proposed. The batch is void if an earlier `noop` of its epoch has a higher one.',
           ),
         commands: z.array(logged),
       }),

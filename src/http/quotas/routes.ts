@@ -55,7 +55,6 @@ const CHANGE_PROBLEMS = [
   ...UNSUPPORTED_CONDITION_PROBLEMS,
   ...NOT_DONE,
   ...OUTCOME_UNKNOWN,
-  'level_too_low',
 ] as const;
 
 const LIST = {

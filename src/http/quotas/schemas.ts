@@ -20,7 +20,7 @@ export const setQuotaSchema = closedObject({
   maxKeys: LIMITS.maxKeys.optional(),
   maxBytes: LIMITS.maxBytes.optional(),
 })
-  .describe('One limit or both. One that is left out stays as it is, which needs cluster level 7.')
+  .describe('One limit or both. One that is left out stays as it is.')
   .register(COMPONENTS, { id: 'SetQuota' });
 
 export const quotasSchema = z

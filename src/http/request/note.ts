@@ -1,13 +1,10 @@
 /** The note that a write can leave in the history. */
 import { MAX_NOTE_BYTES } from '../../kv/authorship.ts';
-import { AUTHORS } from '../../levels/gates.ts';
-import { Problem } from '../problem.ts';
-import { needsLevel } from '../response/outcome.ts';
 import type { Parameter } from '../route-spec.ts';
 
 export const NOTE = {
   type: 'bytes',
-  description: `Text of 1 to ${MAX_NOTE_BYTES} bytes that the history keeps with the revision, such as a commit id. Needs cluster level 8.`,
+  description: `Text of 1 to ${MAX_NOTE_BYTES} bytes that the history keeps with the revision, such as a commit id.`,
 } as const satisfies Parameter;
 
 /** What is wrong with a note, given in UTF-8 as a byte string. */
@@ -15,8 +12,4 @@ export function noteProblem(bytes: string): string | undefined {
   if (bytes === '') return 'is empty: give it a text, or leave it out';
   if (bytes.length <= MAX_NOTE_BYTES) return undefined;
   return `has ${bytes.length} bytes, but at most ${MAX_NOTE_BYTES} are allowed: shorten it`;
-}
-
-export function noteNeedsLevel(): Problem {
-  return new Problem('level_too_low', `the write has a \`note\`, and ${needsLevel(AUTHORS)}`);
 }

@@ -11,14 +11,11 @@ import { ADMIN } from '../../kv/access/rules.ts';
 import { USER_MARK } from '../../kv/access/users.ts';
 import { MAX_IDEMPOTENCY_KEY_BYTES, type IdempotencyKey } from '../../kv/idempotency.ts';
 import type { Operation } from '../../kv/operation.ts';
-import { BARE_REQUESTS } from '../../levels/gates.ts';
-import type { WriteDone } from '../../replica/outcomes.ts';
 import { percentDecode } from './key-encoding.ts';
 import { denied, lacksRight } from '../access/refusals.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { type Done, replyOf } from '../response/outcome.ts';
 import type { Query, WRITE_PARAMETERS } from './query.ts';
-import { noteNeedsLevel } from './note.ts';
 import { prefersLeader } from './prefer-header.ts';
 
 /** Options common to all write requests. */
@@ -62,46 +59,21 @@ export function write(
   if (!caller.has(right)) return recheckRights();
   const denial = caller.admitWrite(operation, context.replica.store, note);
   if (denial !== undefined) return exchange.refuse(denied(denial));
-  const respondFor =
-    (idempotency: IdempotencyKey | undefined): WriteDone =>
-    (outcome, steps) => {
-      if (outcome.type === 'applied' && outcome.answer.type === 'forbidden') return recheckRights();
-      const isTooLow = outcome.type === 'notApplied' && outcome.reason === 'levelTooLow';
-      if (isTooLow && note !== undefined) return exchange.refuse(noteNeedsLevel());
-      const reply = replyOf(outcome, operation);
-      if (trace) exchange.trace(steps ?? null);
-      if (reply.replay !== undefined) exchange.replay(reply.replay);
-      if (reply.type === 'refused') exchange.refuse(reply.problem, reply.revision);
-      else done(reply.answer, idempotency);
-    };
-  const requiresLeader = prefersLeader(exchange);
-  if (idempotencyKey === undefined) {
-    const options = { deadlineMs, idempotency: undefined, fence, by, note, trace, requiresLeader };
-    context.capacity.queues.write(exchange, operation, options, respondFor(undefined));
-    return;
-  }
   const owner = by ?? caller.sentToken;
-  const key = keyOfOwner(idempotencyKey, owner?.name);
-  const [idempotency, previousForm] = idempotencyKeysOf(exchange, key, body);
-  context.capacity.queues.write(
-    exchange,
-    operation,
-    { deadlineMs, idempotency, fence, by, note, trace, requiresLeader },
-    (outcome, steps) => {
-      const isMismatch = outcome.type === 'applied' && outcome.answer.type === 'onceMismatch';
-      if (!isMismatch || previousForm === undefined) return respondFor(idempotency)(outcome, steps);
-      const options = {
-        deadlineMs: leftMs(),
-        idempotency: previousForm,
-        fence,
-        by,
-        note,
-        trace,
-        requiresLeader,
-      };
-      context.capacity.queues.write(exchange, operation, options, respondFor(previousForm));
-    },
-  );
+  const idempotency =
+    idempotencyKey === undefined
+      ? undefined
+      : { key: keyOfOwner(idempotencyKey, owner?.name), hash: hashOf(exchange, body) };
+  const requiresLeader = prefersLeader(exchange);
+  const options = { deadlineMs, idempotency, fence, by, note, trace, requiresLeader };
+  context.capacity.queues.write(exchange, operation, options, (outcome, steps) => {
+    if (outcome.type === 'applied' && outcome.answer.type === 'forbidden') return recheckRights();
+    const reply = replyOf(outcome);
+    if (trace) exchange.trace(steps ?? null);
+    if (reply.replay !== undefined) exchange.replay(reply.replay);
+    if (reply.type === 'refused') exchange.refuse(reply.problem, reply.revision);
+    else done(reply.answer, idempotency);
+  });
 }
 
 /**
@@ -137,27 +109,11 @@ function withoutIgnoredParameters(origin: string): string {
   return asked.length === 0 ? path : `${path}?${asked.join('&')}`;
 }
 
-/**
- * Pairs the idempotency key with each possible hash of the request. There can be two, because
- * version 0.1.0 includes `timeout` and `trace` in the hash. Until the cluster level is raised, an
- * attempt may reach a 0.1.0 replica, so the response may be stored with either hash.
- */
-function idempotencyKeysOf(
-  exchange: HttpExchange,
-  key: string,
+function hashOf(
+  { headers, request, target }: HttpExchange,
   body: Uint8Array = new Uint8Array(),
-): readonly IdempotencyKey[] {
-  const { context, target } = exchange;
-  const { origin } = target;
-  const asked = withoutIgnoredParameters(origin);
-  if (asked === origin) return [{ key, hash: hashOf(exchange, origin, body) }];
-  const ignoresThem = context.replica.status().level >= BARE_REQUESTS;
-  const queries = ignoresThem ? [asked, origin] : [origin, asked];
-  return queries.map((query) => ({ key, hash: hashOf(exchange, query, body) }));
-}
-
-/** Hashes a request. `asked` is its path and query, with or without the ignored parameters. */
-function hashOf({ headers, request }: HttpExchange, asked: string, body: Uint8Array): Uint8Array {
+): Uint8Array {
+  const asked = withoutIgnoredParameters(target.origin);
   const { contentType, fence, ifMatch, ifNoneMatch } = headers;
   const fenceText = fence === undefined ? undefined : `${fence.name}=${fence.fence}`;
   const parts = [request.method, asked, contentType, ifMatch, ifNoneMatch, fenceText];

@@ -1,6 +1,5 @@
 /** Maps the outcome of a read or a write to an HTTP response or a `Problem`. */
-import { notice } from '../../notices/notice.ts';
-import { Problem, problemOf, type ProblemCode, tooLarge } from '../problem.ts';
+import { Problem, type ProblemCode, tooLarge } from '../problem.ts';
 import type { NotDoneReason, UnknownReason, WriteOutcome } from '../../replica/outcomes.ts';
 import type {
   AccessAnswer,
@@ -12,18 +11,10 @@ import type {
   TransactionDone,
 } from '../../kv/answer.ts';
 import { MAX_DELETED_KEYS } from '../../kv/apply-context.ts';
-import { isAccessOperation } from '../../kv/access/access-codec.ts';
-import type { Operation } from '../../kv/operation.ts';
-import { ETCD_OPERATIONS, LONG_KEYS } from '../../levels/gates.ts';
-import type { Level } from '../../paxos/cluster-level.ts';
 import { MEMORY_REFUSAL, RESPONSE_REFUSAL } from '../../replica/capacity/memory-pressure.ts';
-import { firstVersionOf } from '../../levels/level-versions.ts';
-import { SHORT_KEY_BYTES } from '../../kv/key.ts';
-import { longestKeyOf } from '../../kv/long-keys.ts';
 import { unreachable } from '../../runtime/assert.ts';
 import { destinationRefusal } from '../backups/refusals.ts';
 import { noQuota, quotaExceeded, tooManyQuotas } from '../quotas/refusals.ts';
-import { levelNeededBy } from '../../levels/operation-levels.ts';
 
 /** Error code and message for each reason why a request was definitely not applied. */
 const NOT_DONE: Readonly<Record<NotDoneReason, readonly [ProblemCode, string]>> = {
@@ -34,10 +25,10 @@ const NOT_DONE: Readonly<Record<NotDoneReason, readonly [ProblemCode, string]>> 
   overloaded: ['overloaded', 'too many requests are waiting at this replica: try again later'],
   deadline: ['deadline', 'the request timed out before it was started: try again'],
   removed: ['removed', 'this replica is no longer a member of its cluster: use another replica'],
-  levelTooLow: ['level_too_low', needsLevel(ETCD_OPERATIONS)],
-  longKey: [
-    'key_too_long',
-    `a key, prefix or lock name has more than ${SHORT_KEY_BYTES} bytes; ${needsLevel(LONG_KEYS)}`,
+  levelTooLow: [
+    'level_too_low',
+    'this needs a higher level of the cluster: upgrade every replica, then raise the level with ' +
+      '"synod upgrade finish" or POST /v1/cluster/level',
   ],
   notReady: [
     'not_ready',
@@ -53,15 +44,11 @@ const NOT_DONE: Readonly<Record<NotDoneReason, readonly [ProblemCode, string]>> 
   responsesFull: ['idempotency_full', RESPONSE_REFUSAL],
 };
 
-export function needsLevel(level: Level): string {
-  return (
-    `this needs level ${level} of the cluster: upgrade every replica to version ` +
-    `${firstVersionOf(level)} or later, then raise the level with "synod upgrade finish" or POST /v1/cluster/level`
-  );
-}
+/** Only a change of the members can be lost with its leader: writes are submitted again. */
+type Unknown = UnknownReason | 'leaderLost' | 'steppedDown';
 
-/** Error code and message for each reason why a write's outcome is unknown (status 504). */
-const UNKNOWN: Readonly<Record<UnknownReason, readonly [ProblemCode, string]>> = {
+/** Error code and message for each reason why an outcome is unknown (status 504). */
+const UNKNOWN: Readonly<Record<Unknown, readonly [ProblemCode, string]>> = {
   deadline: [
     'timed_out',
     'the write was proposed, but no quorum responded in time: it may still be applied',
@@ -77,7 +64,7 @@ const UNKNOWN: Readonly<Record<UnknownReason, readonly [ProblemCode, string]>> =
   ],
   steppedDown: [
     'stepped_down',
-    'the leader proposed the write and then stepped down: the next leader may still apply it',
+    'the leader proposed the change and then stepped down: the next leader may still apply it',
   ],
 };
 
@@ -86,7 +73,7 @@ export function notDone(reason: NotDoneReason): Problem {
   return new Problem(code, detail);
 }
 
-export function unknownOutcome(reason: UnknownReason): Problem {
+export function unknownOutcome(reason: Unknown): Problem {
   const [code, detail] = UNKNOWN[reason];
   return new Problem(code, detail);
 }
@@ -135,36 +122,18 @@ export interface Replay {
   readonly isCut: boolean;
 }
 
-/** Maps a write's outcome to a reply. `operation` is used to report its required cluster level. */
-export function replyOf(outcome: WriteOutcome, operation?: Operation): WriteReply {
+/** Maps a write's outcome to a reply. */
+export function replyOf(outcome: WriteOutcome): WriteReply {
   switch (outcome.type) {
     case 'applied':
       return replyOfAnswer(outcome.answer);
     case 'notApplied':
-      return { type: 'refused', problem: notApplied(outcome.reason, operation) };
+      return { type: 'refused', problem: notDone(outcome.reason) };
     case 'unknown':
       return { type: 'refused', problem: unknownOutcome(outcome.reason) };
     default:
       return unreachable(outcome);
   }
-}
-
-function notApplied(reason: NotDoneReason, operation: Operation | undefined): Problem {
-  if (reason === 'longKey' && operation !== undefined) return longKeyProblem(operation);
-  if (reason !== 'levelTooLow' || operation === undefined) return notDone(reason);
-  const level = levelNeededBy(operation);
-  return isAccessOperation(operation)
-    ? problemOf('access_refused', notice('upgrade_needed', { level }, needsLevel(level)))
-    : new Problem('level_too_low', needsLevel(level));
-}
-
-/** Has the code that the same place of a request gets for a key that no cluster level allows. */
-function longKeyProblem(operation: Operation): Problem {
-  const [code, detail] = NOT_DONE.longKey;
-  const actual = longestKeyOf(operation);
-  if (actual <= SHORT_KEY_BYTES) return new Problem('invalid_header', `in \`Fence\`, ${detail}`);
-  if (isAccessOperation(operation)) return new Problem('invalid_json', detail);
-  return new Problem(code, detail, { extra: { limit: 'keyBytes', max: SHORT_KEY_BYTES, actual } });
 }
 
 function replyOfAnswer(answer: CommandAnswer): WriteReply {

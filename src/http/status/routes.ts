@@ -1,7 +1,5 @@
 /** Routes that describe this replica: health, metrics, limits, events and API documentation. */
-import { SHORT_KEY_BYTES } from '../../kv/key.ts';
 import { notice, reasonFields, warningFields } from '../../notices/notice.ts';
-import { LONG_KEYS } from '../../levels/gates.ts';
 import type { FastifyInstance } from 'fastify';
 import { mayReadAccess, mayReadCluster } from '../../kv/access/rules.ts';
 import { withRight } from '../access/further-rights.ts';
@@ -214,7 +212,6 @@ function serveLimits(exchange: HttpExchange): void {
   const { context } = exchange;
   expectNoInput(exchange);
   const limits = { ...context.otherLimits, ...context.limits };
-  if (context.replica.status().level < LONG_KEYS) limits.keyBytes = SHORT_KEY_BYTES;
   exchange.respondJson(200, context.replica.store.revision, JSON.stringify(limits));
 }
 

@@ -134,7 +134,7 @@ function readAction(json: SimpleActionJson, part: Part, limits: TransactionLimit
     case 'get':
       return { type: 'get', key: part.key(json) };
     case 'deletePrefix':
-      // `deletePrefix` works at every cluster level, but cannot return the deleted items.
+      // `deletePrefix` cannot return the deleted items.
       if (json.prev === true) return readDeleteKeys(json, part);
       return { type: 'deletePrefix', prefix: part.bound(json.prefix, json.prefix64) ?? '' };
     case 'deleteRange':

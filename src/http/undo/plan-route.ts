@@ -11,13 +11,12 @@ import { keyAfter, type KeyRange } from '../../kv/key-range.ts';
 import { livingLease } from '../../kv/leases/lease-draft.ts';
 import { END_OF_KEYS } from '../../kv/system-records.ts';
 import { notice } from '../../notices/notice.ts';
-import { STATE_ENGINE } from '../../levels/gates.ts';
 import type { ChangedItem } from '../../storage/state/state.ts';
 import { mayReadSome, withRight } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { mayKnowAuthor } from '../keys/authors.ts';
 import { jsonItem } from '../keys/item-json.ts';
-import { Problem, problemOf } from '../problem.ts';
+import { problemOf } from '../problem.ts';
 import { expectNoBody } from '../request/body.ts';
 import { readLatest } from '../request/consistency.ts';
 import { jsonKeyField } from '../request/key-encoding.ts';
@@ -25,7 +24,7 @@ import { invalid, MAX_WHOLE, parseQuery } from '../request/query.ts';
 import { parseBounds, RANGE_PARAMETERS, rangeWithin } from '../request/range.ts';
 import { whenRoom } from '../response/backpressure.ts';
 import { eventText } from '../response/event-format.ts';
-import { compacted, futureRevision, needsLevel, notDone } from '../response/outcome.ts';
+import { compacted, futureRevision, notDone } from '../response/outcome.ts';
 import {
   COMMON_PROBLEMS,
   NO_BODY_PROBLEMS,
@@ -71,7 +70,6 @@ export const UNDO_PLAN = {
     'key_too_long',
     'compacted',
     'future_revision',
-    'level_too_low',
     'internal',
   ],
   example: { query: '?from=2' },
@@ -91,7 +89,6 @@ export function serveUndoPlan(exchange: HttpExchange): void {
   expectNoBody(exchange);
   const begin = (): void => {
     const { store } = replica;
-    if (store.index === undefined) throw new Problem('level_too_low', needsLevel(STATE_ENGINE));
     if (undo.to > store.revision) throw futureRevision(store.revision);
     if (undo.from <= store.oldestRevision) throw compacted(store.oldestRevision);
     void sendPlan(exchange, store, undo).catch((error: unknown) => failRead(exchange, error));
@@ -292,7 +289,6 @@ function eventOf({ caller, context }: HttpExchange, change: ChangedItem, undo: U
     );
   if (isSame(before, now)) return text('same');
   if (hasChanged) return text('conflict');
-  // These are sent as conflicts, so that clients of version 0.5.0 skip them too.
   if (now?.lifetime?.type === 'lease' && !undo.overwritesLeased)
     return text('conflict', ',"reason":"leased"');
   if (before?.lifetime?.type === 'lease') {
@@ -300,7 +296,6 @@ function eventOf({ caller, context }: HttpExchange, change: ChangedItem, undo: U
     if (!caller.has(lease === undefined ? mayUseLeases : caller.rightToLease('write', lease)))
       return text('conflict', ',"reason":"forbidden"');
   }
-  // This is not a `reason`, because the CLI of version 0.6.0 fails on one that it does not know.
   if (now === undefined && isQueueKey(change)) return text('conflict', ',"released":true');
   return text('revert', before && `,"before":${jsonItem(key, before, context.ttlOf)}`);
 }

@@ -1,14 +1,13 @@
 /** Read-only routes for `synod undo` and `synod rollback`, which write via normal transactions. */
 import type { FastifyInstance } from 'fastify';
 import type { LeaderClock } from '../../replica/reads/leader-clock.ts';
-import { WALL_CLOCK } from '../../levels/gates.ts';
 import type { DatedRevision } from '../../storage/state/state.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { Problem } from '../problem.ts';
 import { expectNoBody } from '../request/body.ts';
 import { readLatest, readWithLeaderClock } from '../request/consistency.ts';
 import { invalid, MAX_WHOLE, parseQuery } from '../request/query.ts';
-import { compacted, futureRevision, needsLevel } from '../response/outcome.ts';
+import { compacted, futureRevision } from '../response/outcome.ts';
 import {
   COMMON_PROBLEMS,
   jsonResponse,
@@ -54,7 +53,6 @@ const MOMENT = {
     'ambiguous_time',
     'compacted',
     'future_revision',
-    'level_too_low',
   ],
   example: {},
 } as const satisfies RouteSpec;
@@ -89,8 +87,6 @@ function revisionAt(
   now: LeaderClock,
 ): DatedRevision {
   const { oldestRevision, timeline } = replica.store;
-  const { level } = replica.status();
-  if (level < WALL_CLOCK) throw new Problem('level_too_low', needsLevel(WALL_CLOCK));
   if (wallMs > now.wallMs) {
     throw new Problem(
       'future_revision',

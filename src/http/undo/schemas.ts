@@ -71,10 +71,7 @@ export const undoEventSchema = z
     z.object({
       event: z.literal('bookmark'),
       revision: revision.describe('the plan is complete up to this revision'),
-      checked: z
-        .literal(true)
-        .optional()
-        .describe('leases and rights were checked; absent in version 0.5.0'),
+      checked: z.literal(true).optional().describe('leases and rights were checked'),
       revisions: z
         .array(z.object({ revision, time, ...credit }))
         .optional()

@@ -1,6 +1,6 @@
 /**
  * Operations on access control. They are ordered in the log like every other operation, so that all
- * replicas know the same tokens. They need cluster level 2.
+ * replicas know the same tokens.
  *
  * Access control has three states: unset, on, and off.
  *
@@ -25,7 +25,7 @@ export interface Sender {
    * write. Absent for the admin.
    */
   readonly issuedRevision?: number;
-  /** The subject of the sender's JWT in UTF-8, as a byte string. In the log from level 8. */
+  /** The subject of the sender's JWT in UTF-8, as a byte string. */
   readonly subject?: string;
 }
 
@@ -72,7 +72,7 @@ interface TokenDelete {
   readonly name: string;
 }
 
-/** Changes etcd users or roles. Needs cluster level 4. */
+/** Changes etcd users or roles. */
 interface ChangeUsers {
   readonly type: 'usersChange';
   readonly change: UsersChange;
@@ -87,7 +87,7 @@ export type AccessOperation =
   | TokenDelete
   | ChangeUsers;
 
-/** Whether the operation names a token's TTL or an overlap. Both need cluster level 6. */
+/** Whether the operation names a token's TTL or an overlap. */
 export function setsExpiry(operation: AccessOperation): boolean {
   if (operation.type === 'tokenCreate') return operation.ttlMs !== undefined;
   return operation.type === 'tokenRenew' && (operation.ttlMs ?? operation.overlapMs) !== undefined;

@@ -4,7 +4,7 @@ import type { ByteReader, ByteSink } from '../bytes.ts';
 export interface Rates {
   /** Requests per second. */
   readonly ratePerSecond?: number | undefined;
-  /** Written bytes per second. Needs cluster level 7. */
+  /** Written bytes per second. */
   readonly bytesPerSecond?: number | undefined;
 }
 

@@ -25,7 +25,7 @@ export type Rule =
    * users, `ownKeysOnly` limits the rule to leases whose keys they may write (foreign-leases.ts).
    */
   | { readonly allow: Right; readonly leases: true; readonly ownKeysOnly?: true }
-  /** A rule for the leases that the token has created (foreign-leases.ts). Needs cluster level 7. */
+  /** A rule for the leases that the token has created (foreign-leases.ts). */
   | { readonly allow: Right; readonly ownLeases: true }
   /**
    * A rule for cluster administration. `read` covers status, metrics, log, events and limits.

@@ -1,5 +1,5 @@
 /**
- * The fields that a token can have from cluster level 7 on. They end its record and its operations,
+ * The optional fields of a token. They end its record and its operations,
  * and are left out if it has none:
  *
  *   flags, which say what follows  [bytesPerSecond]

@@ -1,8 +1,7 @@
 /**
  * The secrets of a token, and when they expire. A secret has expired once the cluster time of an
  * applied slot reaches its end, so all replicas agree on the slot. An expired token stays in the
- * state until a new one needs its place: its refusals can say why, and it can be renewed. Needs
- * cluster level 6.
+ * state until a new one needs its place: its refusals can say why, and it can be renewed.
  */
 import type { Part, SharedMap } from '../shared-map.ts';
 import type { TokenRenew } from './access-operations.ts';

@@ -1,6 +1,6 @@
 /**
  * etcd-compatible users and roles. A user acts as a token whose rules come from its roles'
- * permissions, so the same code authorizes both (rules.ts). Needs cluster level 4. Names are byte
+ * permissions, so the same code authorizes both (rules.ts). Names are byte
  * strings, like keys.
  */
 import { keyAfter, type KeyRange, prefixEnd } from '../key-range.ts';
@@ -50,7 +50,7 @@ export type UsersChange =
       readonly user: string;
       readonly password?: Password | undefined;
     }
-  /** Replaces both of the user's rate limits. Needs cluster level 7. */
+  /** Replaces both of the user's rate limits. */
   | ({ readonly type: 'userRates'; readonly user: string } & Rates)
   | { readonly type: 'userDelete'; readonly user: string }
   | { readonly type: 'userGrant' | 'userRevoke'; readonly user: string; readonly role: string }

@@ -134,7 +134,7 @@ export class LeaseDraft {
     return id;
   }
 
-  /** Starts the lease's TTL again. One from below level 8 trades its index entry for a timer. */
+  /** Starts the lease's TTL again. One without a timer trades its index entry for one. */
   renew(id: LeaseId, lease: Lease): void {
     const [untilMs, renewals] = [this.after(lease.ttlMs), lease.renewals + 1];
     if (this.context.rules.leaseTimers) {

@@ -38,7 +38,7 @@ export interface LockAcquire {
   readonly ttlMs: number;
   /** How long to wait in the queue, in cluster time; 0 means not to wait. */
   readonly waitMs: number;
-  /** Lets the request keep an earlier request's place in the lock queue. Needs cluster level 5. */
+  /** Lets the request keep an earlier request's place in the lock queue. */
   readonly ticket?: LockTicket;
 }
 
@@ -59,7 +59,7 @@ export interface LockLeave {
   /** The id of the command that queued for the lock. */
   readonly waiter: CommandId;
   readonly givesBack: boolean;
-  /** From level 8: the waiter's position, which saves a search of the queue. */
+  /** The waiter's position, which saves a search of the queue. */
   readonly position?: number;
 }
 
@@ -90,7 +90,7 @@ export interface Expire {
   readonly keys: readonly ExpiredKey[];
   /**
    * If set, the operation deletes expired idempotent responses (idempotency.ts) instead of leases
-   * and keys. Needs cluster level 5.
+   * and keys.
    */
   readonly responses?: true;
 }

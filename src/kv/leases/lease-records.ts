@@ -33,7 +33,7 @@ export interface Lease {
   readonly ending: Ending | undefined;
   /**
    * The `createdRevision` of the token that owns the lease. A lease belongs to nobody if it was
-   * created without a stored token, or below cluster level 7.
+   * created without a stored token, or without the rule `leaseOwners`.
    */
   readonly createdBy?: number | undefined;
 }

@@ -1,7 +1,8 @@
 /**
- * When each lease ends. From cluster level 8 this table is all that a renewal changes. It has no
+ * When each lease ends. This table is all that a renewal changes. It has no
  * past, so a renewal creates no revision and leaves nothing in the history. A lease without a timer
- * is older than that level, or has ended: its record and the expiry index have its time.
+ * was granted without the rule `leaseTimers`, or has ended: its record and the expiry index have
+ * its time.
  *
  * The table is an immutable trie on the ids' hexadecimal digits, lowest first. A change copies one
  * path, so a flush or a snapshot can keep a version for free, and two versions are compared in time

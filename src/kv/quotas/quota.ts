@@ -44,7 +44,7 @@ export interface QuotaLookup {
 export interface QuotaSet extends QuotaLimits {
   readonly type: 'quotaSet';
   readonly prefix: Key;
-  /** The limit that stays as it is, whatever this operation has for it. Needs cluster level 7. */
+  /** The limit that stays as it is, whatever this operation has for it. */
   readonly keeps?: QuotaUnit;
 }
 

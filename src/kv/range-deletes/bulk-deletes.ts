@@ -59,8 +59,6 @@ export class BulkDeletes {
         if (item?.lifetime !== undefined) bulk.records.push(this.#release(key, item.lifetime));
         this.#keys += 1;
         if (this.#keys > this.#maxKeys) return tooMany;
-        // Count the value's size as work, because the legacy store loads it along with the
-        // metadata.
         if (view.goesOn?.(valueLength(item)) !== true) yield valueLength(item);
       }
       const last = page[PAGE_KEYS - 1];

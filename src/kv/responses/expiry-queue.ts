@@ -1,5 +1,5 @@
 /**
- * The storage layout for idempotent responses below cluster level 5. At higher levels, existing
+ * The storage layout for idempotent responses without `responseGenerations`. With it, existing
  * records are still read and expired, but none are added.
  *
  *   'o' idempotency key                   the response
@@ -91,7 +91,7 @@ export function* expireQueue(view: View, timeMs: number, limit: number): Applyin
     [queuedRecordKey(keyOfQueued(queued)), undefined],
   ]);
   // Update only the next expiry time. The count and size totals can go stale: only inserts need
-  // them, and from cluster level 5 nothing is inserted into this queue.
+  // them, and with generations, nothing is inserted into this queue.
   const counters =
     nextMs === undefined ? undefined : encodeCounters({ ...countersOf(view), dueMs: nextMs });
   return [...changes, [QUEUE_COUNTERS, counters]];

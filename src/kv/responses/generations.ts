@@ -1,5 +1,5 @@
 /**
- * The storage layout for idempotent responses from cluster level 5. Every record costs an index
+ * The storage layout for idempotent responses. Every record costs an index
  * entry, so each response is one record with a short key. Responses that expire at about the same
  * time form a generation, which is deleted as a whole once the last of them has expired.
  *

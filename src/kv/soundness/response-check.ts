@@ -67,7 +67,7 @@ function checkQueue(draft: RepairDraft): void {
     if (item === undefined || queueKey(decodeResponse(item.value).untilMs, key) !== queued)
       draft.drop(queued, ...FLAW);
   }
-  // The totals are upper bounds: from cluster level 5 on, expiry does not lower them.
+  // The totals are upper bounds: the expiry of a generation does not lower them.
   const { bytes, dueMs, entries } = countersOf(draft);
   if (entries < counted.entries || bytes < counted.bytes || dueMs > counted.dueMs)
     draft.set(QUEUE_COUNTERS, encodeCounters(counted), ...FLAW);

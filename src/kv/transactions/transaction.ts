@@ -146,7 +146,7 @@ export const MAX_TRANSACTION_RANGES = 256;
 
 /**
  * A transaction may scan this many times as many keys as it may change. This budget is spent by
- * lists that count, sort or filter a whole range and, below cluster level 5, by range guards.
+ * lists that count, sort or filter a whole range and, without `bulkDeletes`, by range guards.
  */
 export const SCANNED_PER_CHANGED = 2;
 
@@ -158,7 +158,7 @@ export const MAX_RESULT_BYTES = 4 * 1024 * 1024;
 export const RESULT_ITEM_BYTES = 160;
 export const RESULT_KEY_BYTES = 32;
 
-/** The highest list limit that every cluster level supports. */
+/** The highest `limit` of a list in a transaction over HTTP. */
 export const MAX_LISTED_ITEMS = 10_000;
 
 /** A list limit that means "unlimited": the result size limit is always reached first. */

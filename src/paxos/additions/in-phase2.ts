@@ -3,7 +3,6 @@
  * which command is chosen.
  */
 import type { ReplicaId } from '../ballot.ts';
-import { FAST_HANDOVER, levelOf } from '../cluster-level.ts';
 import type { Proposal, Slot } from '../command.ts';
 import {
   type CoreState,
@@ -125,6 +124,6 @@ function announceIfAwaited(context: StepContext, role: Leader, before: Slot): vo
   const { core } = context;
   const isNoopNew = before < role.firstOwnSlot && isNoopChosen(core);
   // Followers submit the old leader's writes again once they have applied this leader's `NOOP`.
-  if (isNoopNew && levelOf(core.membership) >= FAST_HANDOVER) sendHeartbeats(context, role);
+  if (isNoopNew && core.limits.announcesNoop) sendHeartbeats(context, role);
   offerLeadership(context, role);
 }

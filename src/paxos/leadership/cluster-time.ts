@@ -3,7 +3,7 @@
  * became leader. It does not depend on wall clocks. Only a leader advances it, so it stands still
  * while there is none.
  *
- * Every command in the log has a timestamp. From cluster level 2 on, so does every heartbeat.
+ * Every command in the log has a timestamp, and so does every heartbeat of an established leader.
  * Otherwise a new leader of an idle store would continue from the last command, and client leases
  * would regain time that had already passed.
  *

@@ -5,7 +5,6 @@
 import { assert } from '../../runtime/assert.ts';
 import { reject } from '../acceptor.ts';
 import { isHigher, isSame, type ReplicaId } from '../ballot.ts';
-import { ANNOUNCEMENTS, levelOf, TIMED_HEARTBEATS } from '../cluster-level.ts';
 import { type CoreState, isNoopChosen, type Leader } from '../core-state.ts';
 import { grantLeaderLease } from '../leader-lease/granting.ts';
 import { takeLeaderLease } from '../leader-lease/holding.ts';
@@ -32,10 +31,9 @@ export function sendHeartbeats(context: StepContext, role: Leader): void {
   const { ballot } = role;
   assert(core.role === role, 'a leader that has stepped down sends no heartbeat');
   const beat = nextBeat(context, role);
-  const isTimed = levelOf(core.membership) >= TIMED_HEARTBEATS && isNoopChosen(core);
   const heartbeat: Omit<Heartbeat, 'type'> = { epoch, ballot, beat, chosenUpTo };
   const lease = role.leaderLease === undefined ? {} : { sentAtMs: Math.floor(context.nowMs) };
-  const time = isTimed ? { timeMs: clusterTimeMs(context) } : {};
+  const time = isNoopChosen(core) ? { timeMs: clusterTimeMs(context) } : {};
   role.announcedUpTo = chosenUpTo;
   role.heartbeatIn = core.limits.heartbeatTicks;
   renewOwnMemberLease(context, role);
@@ -81,7 +79,7 @@ export function hasUnannounced({ learner, role }: CoreState): boolean {
 /** Tells these peers of the chosen slots, so that their watches need not wait for a heartbeat. */
 export function announce(context: StepContext, to: readonly ReplicaId[]): void {
   const { core } = context;
-  if (core.role.name !== 'leader' || levelOf(core.membership) < ANNOUNCEMENTS) return;
+  if (core.role.name !== 'leader') return;
   const { epoch } = core.membership;
   const { chosenUpTo } = core.learner;
   const message: Announce = { type: 'announce', epoch, ballot: core.role.ballot, chosenUpTo };

@@ -3,10 +3,9 @@
  * requires that the leader gives up its lease.
  *
  * A leader proposes nothing new, waits until its proposals are chosen, and sends `takeOver`. Writes
- * then pause for both phases. From cluster level 4, under load, phase 1 overlaps the leader's last
- * batch instead: `takeOver` follows that batch at once, and the leader promises the successor's
- * ballot in advance. Each promise shares a write with a vote, and `prepare` is answered without
- * one.
+ * then pause for both phases. Under load, phase 1 overlaps the leader's last batch instead:
+ * `takeOver` follows that batch at once, and the leader promises the successor's ballot in advance.
+ * Each promise shares a write with a vote, and `prepare` is answered without one.
  *
  * An acceptor may promise any ballot at any time. Having done so, the leader still counts votes,
  * but it never proposes in its own ballot again (P1a). It may still confirm reads, because nobody
@@ -14,7 +13,6 @@
  */
 import { promise } from '../acceptor-record.ts';
 import { isSame, type ReplicaId } from '../ballot.ts';
-import { FAST_HANDOVER, levelOf } from '../cluster-level.ts';
 import type { CoreState, Leader } from '../core-state.ts';
 import { isVoter } from '../membership.ts';
 import type { HandOver, TakeOver } from '../messages.ts';
@@ -44,10 +42,7 @@ export function transfer(context: StepContext, to: ReplicaId): void {
   const { core } = context;
   const { role } = core;
   if (role.name !== 'leader' || to === core.self || !isVoter(core.membership, to)) return;
-  const takesLastBatch =
-    levelOf(core.membership) >= FAST_HANDOVER &&
-    role.transfer === undefined &&
-    keepsUp(core, role, to);
+  const takesLastBatch = role.transfer === undefined && keepsUp(core, role, to);
   role.leaderLease = undefined;
   role.transfer = { to, ticks: 0, takesLastBatch };
   if (!takesLastBatch) tickTransfer(context, role);

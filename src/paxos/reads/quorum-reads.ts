@@ -9,7 +9,6 @@
  * Nothing is sent again. If no quorum answers, the driver asks for an ordinary read.
  */
 import { isSame, type ReplicaId } from '../ballot.ts';
-import { FOLLOWER_QUORUMS, levelOf } from '../cluster-level.ts';
 import type { CoreState } from '../core-state.ts';
 import { isPhase2Quorum, votersOf } from '../membership.ts';
 import type { ConfirmRead, ReadConfirmed } from '../messages.ts';
@@ -22,7 +21,7 @@ import { learnFromBound, mayConfirm, read, receiveReadIndex } from './read-index
 export function canCollectRead(core: CoreState): boolean {
   const { leader } = core.election;
   if (leader === undefined || core.role.name === 'leader') return false;
-  return levelOf(core.membership) >= FOLLOWER_QUORUMS && !isQuorumWith(core, leader);
+  return !isQuorumWith(core, leader);
 }
 
 export function collectRead(context: StepContext, nonce: number): void {

@@ -20,7 +20,6 @@
 import { assert } from '../../runtime/assert.ts';
 import { reject } from '../acceptor.ts';
 import { type Ballot, isHigher, isSame, type ReplicaId } from '../ballot.ts';
-import { CONFIRMING_READS, levelOf } from '../cluster-level.ts';
 import type { Slot } from '../command.ts';
 import type { CoreState, Leader } from '../core-state.ts';
 import { hearFollower, hearLeader, isRoundTooHigh } from '../leadership/election.ts';
@@ -61,7 +60,7 @@ export function mayConfirm(core: CoreState, ballot: Ballot): boolean {
 function requestOf(core: CoreState, nonce: number): ReadIndex {
   const { epoch } = core.membership;
   const { promised } = core.acceptor;
-  const confirms = levelOf(core.membership) >= CONFIRMING_READS && mayConfirm(core, promised);
+  const confirms = mayConfirm(core, promised);
   return { type: 'readIndex', epoch, nonce, ...(confirms ? { promised } : {}) };
 }
 

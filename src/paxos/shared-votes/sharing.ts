@@ -12,7 +12,6 @@
  */
 import { assert } from '../../runtime/assert.ts';
 import type { ReplicaId } from '../ballot.ts';
-import { FOLLOWER_QUORUMS, levelOf, SHARED_VOTES } from '../cluster-level.ts';
 import { type CoreState, isNoopChosen, type Leader } from '../core-state.ts';
 import { isPhase2Quorum } from '../membership.ts';
 import type { Accept, Accepted } from '../messages.ts';
@@ -25,9 +24,7 @@ export function isQuorumWith({ membership, self }: CoreState, peer: ReplicaId): 
 
 /** Whether the leader lets this follower learn from votes. That makes its own lease reads wait. */
 export function sharesWith(core: CoreState, follower: ReplicaId): boolean {
-  const level = levelOf(core.membership);
-  if (level >= FOLLOWER_QUORUMS && core.limits.leaseGrantMs === 0) return true;
-  return level >= SHARED_VOTES && isQuorumWith(core, follower);
+  return core.limits.leaseGrantMs === 0 || isQuorumWith(core, follower);
 }
 
 /** The followers that need more votes than the leader's and their own. */

@@ -4,8 +4,6 @@
  * are registered here.
  */
 import type { ReplicaId } from '../../paxos/ballot.ts';
-import { RESOURCE_REPORTS } from '../../levels/gates.ts';
-import { levelOf } from '../../paxos/cluster-level.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { CoreState } from '../../paxos/core-state.ts';
 import { answersLeader } from '../../paxos/leadership/election.ts';
@@ -77,7 +75,6 @@ export class DiskSpeed {
       .filter((id) => id !== self && isVoter(membership, id))
       .filter((id) => (peers.slowDiskMsOf(id) ?? 0) < FASTER * this.#busyMs);
     if (this.#isIrreplaceable(core, notSlow)) return false;
-    if (levelOf(membership) < RESOURCE_REPORTS) return true;
     const isAnyFaster = notSlow.some((id) => peers.slowDiskMsOf(id) !== undefined);
     return isAnyFaster && isPhase2Quorum(membership, new Set(notSlow));
   }

@@ -19,21 +19,16 @@ import { queuedRecordKey } from '../../kv/responses/expiry-queue.ts';
 import { candidateRecords } from '../../kv/responses/generations.ts';
 import { type Notice, notice } from '../../notices/notice.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
-import { levelOf } from '../../paxos/cluster-level.ts';
-import { RESPONSE_GENERATIONS } from '../../levels/gates.ts';
-import { peekClusterTimeMs } from '../../paxos/leadership/cluster-time.ts';
 import type { CapacityLevel } from '../../paxos/messages.ts';
 import { COMPACTED_MS } from '../../storage/state/state-options.ts';
 import type { State } from '../../storage/state/state.ts';
 import { capacityLevelOf } from '../../storage/watermarks.ts';
 import type { Loop } from '../loop.ts';
 import { HARD_SHARE, type MemoryShares, memorySharesOf, SOFT_SHARE } from './memory-shares.ts';
-import type { NotDoneReason, WriteOptions } from '../outcomes.ts';
+import type { NotDoneReason } from '../outcomes.ts';
 import type { MemberStatus } from '../peers/peers.ts';
 import type { ReplicaEvent } from '../ports.ts';
 
-/** When memory is low, an idle leader proposes a no-op this often so that old history expires. */
-const AGING_MS = 2_000;
 /** How long history is kept once keys and tombstones exceed each fraction of the memory limit. */
 const HISTORY_LIMITS = [
   { share: 1.25, historyMs: 0 },
@@ -56,7 +51,6 @@ export interface MemoryPressureOptions {
   readonly limits: { readonly keyMemoryBytes: number; readonly idempotency: IdempotencyLimits };
   readonly members: () => readonly MemberStatus[];
   readonly responseLevelOf: (peer: ReplicaId) => CapacityLevel;
-  readonly write: (operation: Operation, options: WriteOptions, done: () => void) => void;
   readonly observe: (event: ReplicaEvent) => void;
 }
 
@@ -66,7 +60,6 @@ export class MemoryPressure {
   #responseLevel: CapacityLevel = 'ok';
   #isVoterFull = false;
   #voterResponseLevels: readonly CapacityLevel[] = [];
-  #isAging = false;
   #isCuttingHistory = false;
 
   constructor(options: MemoryPressureOptions) {
@@ -121,8 +114,8 @@ export class MemoryPressure {
   }
 
   /** Rechecks memory once per status interval. Followers do too, because they may lead next. */
-  tick(nowMs: number): void {
-    const { responseLevelOf, self, store } = this.#options;
+  tick(): void {
+    const { responseLevelOf, self } = this.#options;
     this.#measure();
     const members = this.#options.members().filter(({ reachable }) => reachable);
     const voters = members.filter(({ role }) => role === 'voter');
@@ -130,25 +123,6 @@ export class MemoryPressure {
     this.#voterResponseLevels = voters.map(({ id }) =>
       id === self ? this.#responseLevel : responseLevelOf(id),
     );
-    const isDiskFull = store.memoryBytes > 0 && members.some(({ disk }) => disk === 'full');
-    if (isDiskFull || members.some(({ memory }) => memory !== 'ok')) this.#ageHistory(nowMs);
-  }
-
-  /**
-   * Proposes a no-op command so that old history expires. Version 0.4.0 expires history only when
-   * it applies a slot, and there may be no slots while writes are refused.
-   */
-  #ageHistory(nowMs: number): void {
-    const { loop, store, write } = this.#options;
-    const { membership, role } = loop.core;
-    if (role.name !== 'leader' || this.#isAging || levelOf(membership) >= RESPONSE_GENERATIONS)
-      return;
-    if (peekClusterTimeMs(loop.core, nowMs) - store.timeMs < AGING_MS) return;
-    this.#isAging = true;
-    const nothing = { type: 'expire', ballot: role.ballot, leases: [], keys: [] } as const;
-    write(nothing, { deadlineMs: AGING_MS }, () => {
-      this.#isAging = false;
-    });
   }
 
   #measure(): void {

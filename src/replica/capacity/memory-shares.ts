@@ -37,7 +37,7 @@ export interface MemoryShares {
   readonly responses: number;
   readonly responseBytes: number;
   /**
-   * Memory of responses stored from cluster level 5 on. Only these count toward response limits.
+   * Memory of responses stored in generations. Only these count toward response limits.
    */
   readonly generationBytes: number;
   /** Soft limit: above it, no more responses are stored for writes that add data. */
@@ -61,7 +61,7 @@ export function memorySharesOf(
     index.bytesIn(start, GENERATION_RECORDS.start) + index.bytesIn(GENERATION_RECORDS.end, end);
   const reserveBytes = Math.min(limitBytes / 2, RESPONSE_RESERVE_BYTES);
   const maxResponseBytes = reserveBytes + MAX_BORROWED_SHARE * limitBytes;
-  // Responses stored below cluster level 5 can exceed their budget. Count the excess as key memory.
+  // Responses in the expiry queue can exceed their budget. Count the excess as key memory.
   const keyBytes = Math.ceil(
     memoryBytes - generationBytes - Math.min(queueBytes, maxResponseBytes),
   );

@@ -31,7 +31,7 @@ export class ChosenFetcher {
   #wanted: readonly ChosenRequest[] = [];
   /**
    * Divisor of the fetch size. It grows after a truncated response and resets once caught up.
-   * Versions up to 0.4.0 abort a response after 10 s, and some links drop long-lived connections.
+   * Some links drop long-lived connections.
    */
   #divisor = 1;
   /**

@@ -5,7 +5,6 @@
 import { isNotice, type Notice, notice } from '../../notices/notice.ts';
 import { unreachable } from '../../runtime/assert.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
-import { FOLLOWER_LEASES, PEERS_WITH_TLS, PRIORITIES } from '../../levels/gates.ts';
 import { type Level, levelOf } from '../../paxos/cluster-level.ts';
 import {
   type Address,
@@ -18,41 +17,13 @@ import {
 import type { RequestedChange } from '../../transport/membership-request.ts';
 import { planQuorums } from './quorum-plan.ts';
 
-const UPGRADE_FIRST = 'once the upgrade of the cluster is finished; see "synod upgrade finish"';
-
-/** Refuses a change that older versions cannot parse, and that would leave them behind. */
-export function upgradeProblem(membership: Membership, order: RequestedChange): Notice | undefined {
-  const level = levelOf(membership);
-  if ('address' in order && order.address.peerUrl.startsWith('https:') && level < PEERS_WITH_TLS) {
-    return notice(
-      'upgrade_needed',
-      { level: PEERS_WITH_TLS },
-      `peerUrl can only be https:// ${UPGRADE_FIRST}`,
-    );
-  }
-  if (order.type === 'priority' && level < PRIORITIES) {
-    return notice(
-      'upgrade_needed',
-      { level: PRIORITIES },
-      `members can only have priorities ${UPGRADE_FIRST}`,
-    );
-  }
-  return order.type === 'readLease' && level < FOLLOWER_LEASES
-    ? notice(
-        'upgrade_needed',
-        { level: FOLLOWER_LEASES },
-        `members can only have read leases ${UPGRADE_FIRST}`,
-      )
-    : undefined;
-}
-
 /** Plans the next membership. `incarnation` is the joining replica's data directory id, if any. */
 export function planChange(
   membership: Membership,
   order: RequestedChange,
   incarnation: Incarnation | undefined,
 ): Membership | Notice {
-  const changed = upgradeProblem(membership, order) ?? changeOf(membership, order, incarnation);
+  const changed = changeOf(membership, order, incarnation);
   if (isNotice(changed)) return changed;
   const { members } = changed;
   const { intendedQuorums: _, ...kept } = membership;

@@ -29,7 +29,7 @@ import type { Distances } from '../peers/distances.ts';
 import type { ElectionCheck } from './election-check.ts';
 import type { Loop } from '../loop.ts';
 import type { MembershipChange } from './membership-change.ts';
-import { planChange, upgradeProblem } from './membership-plan.ts';
+import { planChange } from './membership-plan.ts';
 import type { MemberStatus, Peers } from '../peers/peers.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import type { RollCall, RollCalls } from './roll-calls.ts';
@@ -91,9 +91,6 @@ export class MembershipRequests {
     if (leader === undefined) {
       return done({ type: 'notApplied', reason: loop.core.isNamed ? 'noLeader' : 'removed' });
     }
-    // A leader on an old version could not parse the request, so it cannot refuse it itself.
-    const tooEarly = upgradeProblem(loop.core.membership, request.order);
-    if (tooEarly !== undefined) return done(refusal(tooEarly));
     const level = this.#higherLevel(request.order);
     if (level === undefined) return this.#relay(leader, request, done);
     // Check versions before forwarding: a leader on an old version cannot parse the request.
@@ -307,7 +304,7 @@ export class MembershipRequests {
 function isInEffect(membership: Membership, order: RequestedChange): boolean {
   if (order.type === 'level') return order.level === levelOf(membership);
   const member = 'id' in order ? memberOf(membership, order.id) : undefined;
-  if (member === undefined || upgradeProblem(membership, order) !== undefined) return false;
+  if (member === undefined) return false;
   if (order.type === 'priority') return (member.priority ?? 0) === order.priority;
   return order.type === 'readLease' && (member.readLeaseMs ?? 0) === order.readLeaseMs;
 }

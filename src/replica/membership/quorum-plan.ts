@@ -3,8 +3,6 @@
  * keeps its size. That rule cannot be reversed: 3 and 2 of four voters become majorities of three.
  * So while a voter rejoins, the membership remembers the sizes to return to.
  */
-import { INTENDED_QUORUMS } from '../../levels/gates.ts';
-import { levelOf } from '../../paxos/cluster-level.ts';
 import {
   type IntendedQuorums,
   majorities,
@@ -24,10 +22,7 @@ export function planQuorums(
   const quorums = resized(intended, voters);
   const isTemporary = voters < intended.voters && members.some(({ role }) => role === 'joining');
   if (!isTemporary || areSame(intended, majorities(intended.voters))) return { quorums };
-  if (levelOf(membership) >= INTENDED_QUORUMS) return { quorums, intendedQuorums: intended };
-  if (areSame(intended, resized({ voters, ...quorums }, intended.voters))) return { quorums };
-  // Older levels have no field to remember them in, so the sizes stay, as if the voter were down.
-  return { quorums: { phase1: Math.min(intended.phase1, voters), phase2: quorums.phase2 } };
+  return { quorums, intendedQuorums: intended };
 }
 
 function resized(from: IntendedQuorums, voters: number): QuorumSizes {

@@ -5,9 +5,7 @@
  * Subscriptions are broadcast in status messages, so they survive a leader change. A lost
  * subscription delays clients, but cannot affect safety.
  */
-import { WATCHED_VOTES } from '../../levels/gates.ts';
 import type { ReplicaId } from '../../paxos/ballot.ts';
-import { ANNOUNCEMENTS, levelOf } from '../../paxos/cluster-level.ts';
 import { answersLeader } from '../../paxos/leadership/election.ts';
 import { hasUnannounced } from '../../paxos/leadership/heartbeats.ts';
 import { memberOf, readLeaseMsOf } from '../../paxos/membership.ts';
@@ -95,7 +93,6 @@ export class Announcements {
   /** Sends commit notifications. Call it after proposing, as an `accept` makes them redundant. */
   run(nowMs: number): void {
     const { loop } = this.#options;
-    if (levelOf(loop.core.membership) < ANNOUNCEMENTS) return;
     this.#renew(nowMs);
     if (this.#hasNewSubscriber || (this.#subscribers.size > 0 && hasUnannounced(loop.core))) {
       loop.input({ type: 'announce', to: [...this.#subscribers.keys()] });
@@ -109,8 +106,7 @@ export class Announcements {
     const isWatched = hasWatchers();
     const isWaiting = isWatched || hasRequests() || readLeaseMsOf(membership, self) > 0;
     const hasSubscribed = this.#subscribed.renew(isWaiting, nowMs);
-    const wantsVotes =
-      levelOf(membership) >= WATCHED_VOTES && this.#watched.renew(isWatched, nowMs);
+    const wantsVotes = this.#watched.renew(isWatched, nowMs);
     if (hasSubscribed || wantsVotes) sendStatus();
   }
 }

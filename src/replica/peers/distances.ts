@@ -4,7 +4,6 @@
  * the shortest recent round trip, so that a busy machine does not pass for a long link.
  */
 import { isSame, type ReplicaId } from '../../paxos/ballot.ts';
-import { FOLLOWER_QUORUMS, levelOf } from '../../paxos/cluster-level.ts';
 import type { CoreState } from '../../paxos/core-state.ts';
 import type { Message } from '../../paxos/messages.ts';
 
@@ -21,12 +20,12 @@ export class Distances {
   }
 
   hear(core: CoreState, nowMs: number, from: ReplicaId, message: Message): void {
-    const { election, membership, role } = core;
+    const { election, role } = core;
     if (message.type === 'status' && from === election.leader) {
       this.#toLeaderMs = message.roundTripMs;
     }
     if (message.type !== 'heard' || role.name !== 'leader') return;
-    if (levelOf(membership) < FOLLOWER_QUORUMS || !isSame(role.ballot, message.ballot)) return;
+    if (!isSame(role.ballot, message.ballot)) return;
     const sentAtMs = role.beats.sentAtMs.get(message.beat);
     if (sentAtMs === undefined) return;
     const samples = this.#samplesMs.get(from) ?? [];

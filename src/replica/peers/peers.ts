@@ -2,8 +2,6 @@
 import type { Notice } from '../../notices/notice.ts';
 import type { Slot } from '../../paxos/command.ts';
 import { type Ballot, type ReplicaId, ZERO_BALLOT } from '../../paxos/ballot.ts';
-import { RESOURCE_REPORTS } from '../../levels/gates.ts';
-import { levelOf } from '../../paxos/cluster-level.ts';
 import { type CoreState, leaderOf } from '../../paxos/core-state.ts';
 import type { Known } from '../../paxos/reads/state.ts';
 import { knownAsOf } from '../../paxos/reads/freshness.ts';
@@ -162,8 +160,6 @@ export class Peers {
     const { diskSpace, distances, divergence, log, memory, network, self, version } = this.#options;
     const { membership } = core;
     const { slot, hash } = divergence.nextReport();
-    const tellsSpeed = slowDiskMs !== undefined && levelOf(membership) >= RESOURCE_REPORTS;
-    const tellsMemory = memory.level !== 'ok' && levelOf(membership) >= RESOURCE_REPORTS;
     const status: Status = {
       type: 'status',
       epoch: membership.epoch,
@@ -176,9 +172,9 @@ export class Peers {
       floor: core.acceptor.floor,
       suspect: core.isSuspect,
       disk: diskSpace.level,
-      ...(tellsMemory ? { memory: memory.level } : {}),
+      ...(memory.level === 'ok' ? {} : { memory: memory.level }),
       ...(memory.responseLevel === 'ok' ? {} : { responseMemory: memory.responseLevel }),
-      ...(tellsSpeed ? { slowDiskMs } : {}),
+      ...(slowDiskMs === undefined ? {} : { slowDiskMs }),
       ...this.#options.announcements.subscription,
       ...(this.#holdsLease(core, self) ? { holdsLease: true } : {}),
       known: log.known,

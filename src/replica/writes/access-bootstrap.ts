@@ -5,8 +5,6 @@
  */
 import type { AccessState } from '../../kv/access/access-records.ts';
 import type { Operation } from '../../kv/operation.ts';
-import { ACCESS_CONTROL } from '../../levels/gates.ts';
-import { levelOf } from '../../paxos/cluster-level.ts';
 import type { Loop } from '../loop.ts';
 import type { WriteOptions } from '../outcomes.ts';
 
@@ -31,8 +29,7 @@ export class AccessBootstrap {
   tick(): void {
     const { access, hasAdminToken, loop, write } = this.#options;
     if (!hasAdminToken || this.#isBusy || access().isOn !== undefined) return;
-    const { membership, role } = loop.core;
-    if (role.name !== 'leader' || levelOf(membership) < ACCESS_CONTROL) return;
+    if (loop.core.role.name !== 'leader') return;
     this.#isBusy = true;
     write({ type: 'accessBegin' }, { deadlineMs: DEADLINE_MS }, () => {
       this.#isBusy = false;

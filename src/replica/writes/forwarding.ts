@@ -6,7 +6,7 @@ import type { ActionResult, ListedItem } from '../../kv/answer.ts';
 import { decodeCommand } from '../../kv/command-codec.ts';
 import type { CommandId } from '../../kv/command-id.ts';
 import { type ClientCommand, isTimeless } from '../../kv/operation.ts';
-import { type Ballot, isHigher, isSame, type ReplicaId } from '../../paxos/ballot.ts';
+import { isHigher, isSame, type ReplicaId } from '../../paxos/ballot.ts';
 import { leaderTimeoutTicksOf } from '../../paxos/leadership/timeouts.ts';
 import type { Forward, Forwarded } from '../../transport/messages/messages.ts';
 import type { Network } from '../../transport/network.ts';
@@ -77,27 +77,26 @@ export class Forwarding {
     const { heard, leader } = loop.core.election;
     if (leader === undefined || writes.size === 0) return;
     const stamp = stampOf(loop.core.membership, heard);
-    if (this.#isOver(heard, stamp)) return;
+    if (this.#isOver(stamp)) return;
     const attempt: Attempt = { to: leader, stamp, sentAtMs: nowMs, repeats: 0 };
     let bytes = 0;
     for (let request = writes.peek(); request !== undefined; request = writes.peek()) {
       if (bytes >= LONG_BYTES) return loop.wake();
-      if (!this.#send(request, heard, attempt)) return;
+      if (!this.#send(request, attempt)) return;
       bytes += request.bytes.length;
       request.trace?.forward();
       writes.take(attempt);
     }
-    if (stamp === undefined || nowMs - this.#repeatedAtMs < limits.requestSweepMs) return;
+    if (nowMs - this.#repeatedAtMs < limits.requestSweepMs) return;
     this.#repeatedAtMs = nowMs;
     this.#repeat(stamp, nowMs);
   }
 
   /** Whether the leader of this ballot is known to have been deposed. */
-  #isOver(ballot: Ballot, stamp: Stamp | undefined): boolean {
+  #isOver(stamp: Stamp): boolean {
     const { loop, store } = this.#options;
-    if (isHigher(loop.core.acceptor.promised, ballot)) return true;
-    if (stamp === undefined) return false;
-    return isBelow(stamp, markOf(store)) || isSameStamp(stamp, this.#resigned);
+    if (isHigher(loop.core.acceptor.promised, stamp.ballot)) return true;
+    return isBelow(stamp, markOf(store)) || isSameStamp(this.#resigned, stamp);
   }
 
   /** Resends unanswered commands. Without a leader change, nothing else would retry a lost one. */
@@ -113,20 +112,21 @@ export class Forwarding {
       const waitMs = (timeoutMs + bytes / BYTES_PER_MS) * Math.min(2 ** sent.repeats, MAX_BACKOFF);
       if (nowMs - sent.sentAtMs < waitMs) continue;
       const again = { ...sent, sentAtMs: nowMs, repeats: sent.repeats + 1 };
-      if (!this.#send(request, stamp.ballot, again)) return;
+      if (!this.#send(request, again)) return;
       request.sent = again;
     }
   }
 
   /** Forwards a command to the leader. Returns false if it was certainly not sent. */
-  #send(request: PendingWrite, ballot: Ballot, { sentAtMs, stamp }: Attempt): boolean {
+  #send(request: PendingWrite, { sentAtMs, stamp }: Attempt): boolean {
+    const { ballot, epoch } = stamp;
     const { id, bytes, deadlineAtMs, trace } = request;
     this.#options.loop.noteCommand(bytes.length);
     return this.#options.network.send(ballot.leader, {
       type: 'forward',
       id,
       ballot,
-      ...(stamp === undefined ? {} : { epoch: stamp.epoch }),
+      epoch,
       command: bytes,
       remainingMs: Math.max(0, Math.floor(deadlineAtMs - sentAtMs)),
       ...(trace === undefined ? {} : { trace: true }),
@@ -143,7 +143,7 @@ export class Forwarding {
     const { membership, role } = loop.core;
     if (role.name !== 'leader' || !isSame(role.ballot, message.ballot)) return;
     const stamp = stampOf(membership, role.ballot);
-    const command = message.epoch === stamp?.epoch ? commandOf(message) : undefined;
+    const command = message.epoch === stamp.epoch ? commandOf(message) : undefined;
     if (command === undefined) return;
     loop.noteCommand(message.command.length);
     const { id } = message;
@@ -171,7 +171,7 @@ export class Forwarding {
 
   #answer({ from, id, stamp }: Asked, outcome: WriteOutcome, trace: WriteTrace | undefined): void {
     const { network } = this.#options;
-    const isRefused = outcome.type === 'notApplied' && stamp !== undefined;
+    const isRefused = outcome.type === 'notApplied';
     if (isRefused && FINAL_REFUSALS.includes(outcome.reason))
       this.#filter.refuse(id, outcome.reason);
     // Large untraced responses are dropped, as are responses to a congested peer. The follower
@@ -200,9 +200,7 @@ export class Forwarding {
     // Ignore a refusal that belongs to an earlier attempt.
     if (!isSameStamp(stamp, request.sent.stamp)) return;
     const reason = FINAL_REFUSALS.find((final) => final === outcome.reason);
-    if (reason !== undefined || stamp === undefined) {
-      return writes.settle(request, { type: 'notApplied', reason: reason ?? 'noLeader' });
-    }
+    if (reason !== undefined) return writes.settle(request, { type: 'notApplied', reason });
     this.#resigned = stamp;
     writes.submitAgain(request);
   }
@@ -212,7 +210,7 @@ export class Forwarding {
 interface Asked {
   readonly from: ReplicaId;
   readonly id: CommandId;
-  readonly stamp: Stamp | undefined;
+  readonly stamp: Stamp;
 }
 
 /** Decodes a forwarded command; `undefined` if invalid. Every replica must be able to decode it. */

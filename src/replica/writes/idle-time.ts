@@ -6,9 +6,7 @@
 import type { AccessState } from '../../kv/access/access-records.ts';
 import { nextExpiryMs } from '../../kv/access/token-secrets.ts';
 import type { Expire } from '../../kv/leases/lease-operations.ts';
-import { TEAMS } from '../../levels/gates.ts';
 import { isSame } from '../../paxos/ballot.ts';
-import { levelOf } from '../../paxos/cluster-level.ts';
 import { peekClusterTimeMs } from '../../paxos/leadership/cluster-time.ts';
 import type { State } from '../../storage/state/state.ts';
 import type { Loop } from '../loop.ts';
@@ -55,15 +53,13 @@ export class IdleTime {
   }
 
   #dueMs(): number {
-    const { access, expiry, loop, store } = this.#options;
+    const { access, expiry, store } = this.#options;
     const [{ tokens }, { timeMs }] = [access(), store];
     if (tokens !== this.#tokens || this.#nextMs <= timeMs) {
       this.#tokens = tokens;
       this.#nextMs = nextExpiryMs(tokens, timeMs);
     }
-    // Older levels have no empty commands.
-    const hasLifetimes = expiry.isWaiting && levelOf(loop.core.membership) >= TEAMS;
-    if (this.#nextMs === Infinity && !hasLifetimes) return Infinity;
+    if (this.#nextMs === Infinity && !expiry.isWaiting) return Infinity;
     return Math.min(this.#nextMs, timeMs + SAVE_TIME_MS);
   }
 }

@@ -24,8 +24,8 @@ const COMPACT_AFTER = 1024;
 /** One submission of a command, either to a leader or to this replica's own log. */
 export interface Attempt {
   readonly to: ReplicaId | 'log';
-  /** The leader's epoch and ballot; `undefined` below cluster level 4, which never resubmits. */
-  readonly stamp: Stamp | undefined;
+  /** The leader's epoch and ballot. */
+  readonly stamp: Stamp;
   /** When the command was last sent, and how often it was resent within its ballot. */
   readonly sentAtMs: number;
   readonly repeats: number;
@@ -164,21 +164,12 @@ export class PendingWrites {
   /** Requeues a write that was lost in a leader change. A forwarded write is refused instead. */
   submitAgain(request: PendingWrite): void {
     if (request.origin !== undefined) return this.settle(request, LEADER_GONE);
-    assert(request.sent?.stamp !== undefined, 'I14: only an attempt with a stamp is replaced');
+    assert(request.sent !== undefined, 'I14: only an attempt under way is replaced');
     request.sent = undefined;
     request.trace?.restart();
     request.timer?.begin('batch');
     this.#queue.push(request);
     this.#resubmitted += 1;
-  }
-
-  /** Fails writes sent to a lost leader as `unknown`, unless they can be safely resubmitted. */
-  lost(to: ReplicaId | 'log', reason: 'leaderLost' | 'steppedDown'): void {
-    for (const request of this.#byId.values()) {
-      const { sent } = request;
-      if (sent?.to !== to || sent.stamp !== undefined) continue;
-      this.settle(request, { type: 'unknown', reason });
-    }
   }
 
   /** Fails all pending writes at shutdown. Those already submitted get the outcome `unknown`. */

@@ -6,13 +6,10 @@
  * form the next batch, so one synced write and one round trip carry many commands. Under load the
  * leader waits a little longer (batch-timing.ts).
  */
-import type { Sender } from '../../kv/access/access-operations.ts';
 import { encodeBatch } from '../../kv/batch-codec.ts';
 import { encodeCommand } from '../../kv/command-codec.ts';
 import { isTimeless, type Operation } from '../../kv/operation.ts';
 import { type Ballot, isSame, type ReplicaId, ZERO_BALLOT } from '../../paxos/ballot.ts';
-import { ACCESS_CONTROL, AUTHORS, WALL_CLOCK } from '../../levels/gates.ts';
-import { type Level, levelOf } from '../../paxos/cluster-level.ts';
 import { isNoopChosen } from '../../paxos/core-state.ts';
 import { bytesInFlight, canPropose } from '../../paxos/phase2.ts';
 import type { WriteDone, WriteOptions } from '../outcomes.ts';
@@ -78,9 +75,8 @@ export class Proposer {
     const { bootNonce, clock, loop, writes } = this.#options;
     this.#counter += 1;
     const id = commandId(bootNonce, this.#counter);
-    const { deadlineMs, fence, idempotency, note, requiresLeader, timer } = options;
+    const { by, deadlineMs, fence, idempotency, note, requiresLeader, timer } = options;
     timer?.begin('batch');
-    const by = options.by && senderAt(levelOf(loop.core.membership), options.by);
     const trace = options.trace === true ? this.traces.begin() : undefined;
     const bytes = encodeCommand({ id, operation, idempotency, fence, by, note });
     loop.noteCommand(bytes.length);
@@ -120,12 +116,7 @@ export class Proposer {
     const { self } = loop.core;
     const isNew = leader !== this.#leader || !isSame(ballot, this.#ballot);
     if (!isNew) return;
-    if (this.#leader === self) {
-      writes.lost('log', 'steppedDown');
-      writes.refuse('noLeader', isForwardedHere);
-    } else if (this.#leader !== undefined) {
-      writes.lost(this.#leader, 'leaderLost');
-    }
+    if (this.#leader === self) writes.refuse('noLeader', isForwardedHere);
     this.#leader = leader;
     this.#ballot = ballot;
     if (role === 'leader') this.forwarding.onLeading();
@@ -157,12 +148,12 @@ export class Proposer {
     if (!this.#timing.isDue(writes.unsent, clock.nowMs())) return;
     const stamp = stampOf(loop.core.membership, ballot);
     const attempt: Attempt = { to: 'log', stamp, sentAtMs: nowMs, repeats: 0 };
-    const wallMs = levelOf(loop.core.membership) >= WALL_CLOCK ? this.#options.wallMs() : 0;
+    const wallMs = this.#options.wallMs();
     while (this.#next() !== undefined && this.#canPropose()) {
       const { commands, origins } = this.#cutBatch(attempt);
       const awaitedBy = this.#options.learnersFor(origins, nowMs);
       if (this.#traced.length > 0) this.#traceNext(commands.length);
-      const bytes = encodeBatch(commands, stamp?.ballot, wallMs);
+      const bytes = encodeBatch(commands, ballot, wallMs);
       loop.input({ type: 'propose', bytes, awaitedBy });
     }
   }
@@ -214,12 +205,4 @@ export class Proposer {
 
 function isForwardedHere({ origin }: PendingWrite): boolean {
   return origin !== undefined;
-}
-
-/** The part of a client's identity that every replica of this level can decode. */
-function senderAt(level: Level, sender: Sender): Sender | undefined {
-  if (level < ACCESS_CONTROL) return undefined;
-  if (level >= AUTHORS || sender.subject === undefined) return sender;
-  const { subject: _, ...older } = sender;
-  return older;
 }

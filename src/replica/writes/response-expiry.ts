@@ -10,8 +10,6 @@ import {
   generationEndMs,
 } from '../../kv/responses/generations.ts';
 import { isSame } from '../../paxos/ballot.ts';
-import { levelOf } from '../../paxos/cluster-level.ts';
-import { RESPONSE_GENERATIONS } from '../../levels/gates.ts';
 import { peekClusterTimeMs } from '../../paxos/leadership/cluster-time.ts';
 import type { State } from '../../storage/state/state.ts';
 import type { Loop } from '../loop.ts';
@@ -39,10 +37,10 @@ export class ResponseExpiry {
 
   tick(nowMs: number): void {
     const { loop, store } = this.#options;
-    const { membership, role } = loop.core;
+    const { role } = loop.core;
     if (this.#isBusy || role.name !== 'leader' || !isSame(store.ballot, role.ballot)) return;
     const timeMs = peekClusterTimeMs(loop.core, nowMs);
-    if (levelOf(membership) < RESPONSE_GENERATIONS || timeMs < this.#nextMs) return;
+    if (timeMs < this.#nextMs) return;
     this.#isBusy = true;
     store.load([GENERATION_LIST, QUEUE_COUNTERS], (error) => {
       if (error === undefined) loop.post(() => this.#expire(timeMs));
@@ -55,7 +53,7 @@ export class ResponseExpiry {
     const { keepMs } = limits.idempotency;
     const { role } = loop.core;
     const view = { item: (key: Key) => this.#item(key) };
-    // Round up the expiry time of responses stored before cluster level 5, to delete them in bulk.
+    // Round up the expiry time of responses in the expiry queue, to delete them in bulk.
     const dueMs = Math.min(generationDueMs(view), generationEndMs(queueDueMs(view), keepMs));
     this.#nextMs = Math.min(dueMs, timeMs + keepMs);
     if (role.name !== 'leader' || dueMs > timeMs) {

@@ -203,7 +203,6 @@ export const CHINESE: Readonly<Record<NoticeCode, string>> = {
   member_suspect: '副本 {replica} 的投票记录可能丢失。请等待它重新加入，或将其替换',
   member_unreachable: '领导者无法连接副本 {replica}',
   member_behind: '副本 {replica} 落后 {lag} 个槽位，落后不超过 {maxLag} 个时才能成为投票成员',
-  upgrade_needed: '该操作需要集群达到级别 {level}。请先用“synod upgrade finish”完成升级',
   versions_unknown: '副本 {replicas} 无响应，无法确认其版本。请启动它，或将其移出集群',
   versions_too_old: '副本 {replicas} 的版本为 {versions}，请先升级到 {neededVersion} 或更高版本',
   read_lease_too_short: '{lengthMs} 毫秒的读租约过短，至少需要 {minMs} 毫秒',

@@ -145,18 +145,9 @@ describe('a note', () => {
     expect(http.replica.store.item('a/1')).toBe(undefined);
   });
 
-  test('is refused in an inner transaction, and below level 8', async () => {
+  test('is refused in an inner transaction', async () => {
     const inner = { then: [{ op: 'txn', then: [], note: 'x' }] };
     expect((await ask('deploy', 'POST', '/v1/txn', inner)).status).toBe(400);
-    http.replica.level = 7;
-    for (const { json } of [
-      await write(['a/1'], 'x'),
-      await ask('team', 'PUT', '/v1/kv/a/?note=x'),
-    ])
-      expect(json).toMatchObject({
-        code: 'level_too_low',
-        detail: expect.stringMatching(/`note`.*needs level 8/),
-      });
   });
 
   test('counts against the rate in bytes', async () => {

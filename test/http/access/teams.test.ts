@@ -105,20 +105,6 @@ describe('own leases', () => {
     await expect(mail.leases.revoke('9')).rejects.toMatchObject(lacking('write leases'));
   });
 
-  test('level 6 refuses the rule and the rate, and its leases belong to nobody', async () => {
-    http.replica.level = 6;
-    const refusal = { status: 409, reasonCode: { values: { level: 7 } } };
-    await expect(team('mail')).rejects.toMatchObject(refusal);
-    await expect(team('mail', { rules: [], bytesPerSecond: 1 })).rejects.toMatchObject(refusal);
-    const mail = await team('mail', { rules: [{ allow: 'write', leases: true }] });
-    const old = await mail.leases.grant('1m');
-    http.replica.level = 7;
-    const recent = await mail.leases.grant('1m');
-    await admin.auth.tokenUpdate('mail', { rules: [OWN] });
-    await mail.leases.keepAlive(recent.id);
-    await expect(mail.leases.keepAlive(old.id)).rejects.toMatchObject({ status: 403 });
-  });
-
   test('a lock that was waited for has the lease of its holder, while that may use the lock', async () => {
     const [mail, shop] = [await team('mail'), await team('shop')];
     const first = await shop.lock('a/job');

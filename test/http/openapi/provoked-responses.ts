@@ -218,9 +218,17 @@ const ORDER: Readonly<Record<number, ResponseSetup>> = {
   200: { prepare: planned },
   409: {},
 };
-const TOO_LOW: ResponseSetup = {
+const tooMany = (type: 'tooManyQuotas' | 'tooManyDestinations'): ResponseSetup => ({
   prepare: (replica) => {
-    replica.plannedWrites.push({ type: 'notApplied', reason: 'levelTooLow' });
+    replica.plannedWrites.push({ type: 'applied', slot: 1, answer: { type, revision: 0 } });
+  },
+});
+/** The leader's clock went back, so that two revisions were written at one time. */
+const AMBIGUOUS: ResponseSetup = {
+  query: '?agoMs=1',
+  prepare: ({ store }) => {
+    const matches = [1, 2].map((revision) => ({ revision, wallMs: 1 }));
+    Object.assign(store.timeline, { revisionsAt: () => matches });
   },
 };
 const withToken = (replica: MemoryReplica): void => void addToken(replica, 'ci', []);
@@ -245,7 +253,6 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
     200: { prepare: greeting },
     201: {},
     404: { query: '?lease=999' },
-    409: { prepare: (replica) => void (replica.level = 7), query: '?note=why' },
   },
   getKey: {
     200: { prepare: greeting },
@@ -271,7 +278,6 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
   listKeys: { 200: { prepare: twice }, 410: { prepare: compacted, query: '?revision=1' } },
   deleteRange: {
     200: { prepare: greeting },
-    409: TOO_LOW,
     413: {
       query: '?prefix=&all',
       prepare: (replica) => {
@@ -292,7 +298,6 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
   },
   compact: {
     200: { prepare: greeting },
-    409: TOO_LOW,
     410: {
       prepare: (replica) => {
         greeting(replica);
@@ -342,14 +347,14 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
     429: { ...COMMON_PROBLEMS[429], body: '{"enabled":true}' },
   },
   createToken: { 201: {}, 409: { prepare: withToken, body: '{"name":"ci","rules":[]}' } },
-  changeToken: { 200: { prepare: withToken }, 404: {}, 409: TOO_LOW },
-  renewToken: { 200: { prepare: withToken }, 404: {}, 409: TOO_LOW },
-  deleteToken: { 200: { prepare: withToken }, 404: {}, 409: TOO_LOW },
+  changeToken: { 200: { prepare: withToken }, 404: {}, 409: { isAnonymous: true } },
+  renewToken: { 200: { prepare: withToken }, 404: {}, 409: { isAnonymous: true } },
+  deleteToken: { 200: { prepare: withToken }, 404: {}, 409: { isAnonymous: true } },
   listUsers: { 200: { prepare: withUser } },
-  setUserRates: { 200: { prepare: withUser }, 404: {}, 409: TOO_LOW },
+  setUserRates: { 200: { prepare: withUser }, 404: {}, 409: { isAnonymous: true } },
   listQuotas: { 200: {} },
-  setQuota: { 200: {}, 409: TOO_LOW },
-  deleteQuota: { 200: { prepare: withQuota }, 404: {}, 409: TOO_LOW },
+  setQuota: { 200: {}, 409: tooMany('tooManyQuotas') },
+  deleteQuota: { 200: { prepare: withQuota }, 404: {} },
   backup: {
     200: { prepare: backedUp },
   },
@@ -363,12 +368,12 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
     200: {},
     410: { prepare: compacted },
   },
-  recordBackup: { 200: {}, 409: TOO_LOW },
-  expectBackups: { 200: {}, 409: TOO_LOW },
-  retireDestination: { 200: { prepare: withDestination }, 404: {}, 409: TOO_LOW },
+  recordBackup: { 200: {}, 409: tooMany('tooManyDestinations') },
+  expectBackups: { 200: {}, 409: tooMany('tooManyDestinations') },
+  retireDestination: { 200: { prepare: withDestination }, 404: {} },
   moment: {
     200: {},
-    409: { prepare: (replica) => void (replica.level = 4), query: '?agoMs=1' },
+    409: AMBIGUOUS,
     410: { prepare: compacted, query: '?revision=1' },
   },
   listChanges: {

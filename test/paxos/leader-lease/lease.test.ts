@@ -283,6 +283,7 @@ describe('a hand-over', () => {
     expect(holds(cores)).toBe(true);
     cores.input(1, { type: 'transfer', to: 3 });
     expect(holds(cores)).toBe(false);
+    cores.tick(1);
     const [called] = cores.sentOf('takeOver');
     expect(called?.to).toBe(3);
     cores.deliver();

@@ -3,7 +3,7 @@ import { Cores } from '../cores.ts';
 
 /** Replica 1 wins phase 1, and nobody gets its `NOOP`. */
 function leaderWithOpenNoop(): Cores {
-  const cores = new Cores({ replicas: 3, level: 4 });
+  const cores = new Cores({ replicas: 3 });
   cores.input(1, { type: 'campaign' });
   cores.deliver(({ message }) => message.type !== 'accept');
   cores.leaderRole(1);

@@ -1,6 +1,5 @@
 /** How a leader hands over to another voter. */
 import { describe, expect, test } from 'vitest';
-import { FAST_HANDOVER } from '../../../src/paxos/cluster-level.ts';
 import { canPropose } from '../../../src/paxos/phase2.ts';
 import { Cores } from '../cores.ts';
 
@@ -14,6 +13,8 @@ describe('when a leader hands over', () => {
     cores.elect(1);
     cores.run(5);
     cores.input(1, { type: 'transfer', to: 3 });
+    // A tick without a last batch ends the wait for one.
+    cores.tick(1);
     expect(canPropose(cores.core(1))).toBe(false);
     cores.run(2);
     expect(cores.roles()).toEqual(['follower', 'follower', 'leader']);
@@ -36,6 +37,8 @@ describe('when a leader hands over', () => {
     cores.elect(1);
     cores.propose(1, 'x');
     cores.input(1, { type: 'transfer', to: 3 });
+    cores.deliver(({ message }) => message.type !== 'heartbeat');
+    cores.tick(1);
     cores.deliver(({ message }) => message.type !== 'heartbeat');
     expect(cores.roles()).toEqual(['follower', 'follower', 'leader']);
   });
@@ -99,6 +102,7 @@ describe('when a leader hands over', () => {
     cores.run(5);
     cores.tick(3, 1, true);
     cores.input(1, { type: 'transfer', to: 3 });
+    cores.tick(1);
     cores.deliver();
     expect(cores.sentOf('takeOver')).not.toEqual([]);
     expect(cores.core(3).role.name).toBe('follower');
@@ -168,7 +172,7 @@ describe('when a leader hands over', () => {
 });
 
 function led(): Cores {
-  const cores = new Cores({ replicas: 3, level: FAST_HANDOVER });
+  const cores = new Cores({ replicas: 3 });
   cores.elect(1);
   cores.run(5);
   return cores;
@@ -180,7 +184,7 @@ function handOver(cores: Cores): Cores {
   return cores;
 }
 
-describe('from level 4, with a last batch', () => {
+describe('with a last batch', () => {
   test('the leader answers `prepare` without another write, and nothing is inherited', () => {
     const cores = handOver(led());
     expect(canPropose(cores.core(1))).toBe(false);

@@ -9,7 +9,7 @@ const LEASE_TICKS = LEASE_MS / 10;
 const GRANT_TICKS = 20;
 
 function leased(options: Partial<CoresOptions> = {}): Cores {
-  const cores = new Cores({ replicas: 3, level: 6, readLeasesMs: { 3: LEASE_MS }, ...options });
+  const cores = new Cores({ replicas: 3, readLeasesMs: { 3: LEASE_MS }, ...options });
   cores.elect(1);
   cores.run(GRANT_TICKS);
   expect(indexAt(cores, 3)).toBe(1);
@@ -189,7 +189,7 @@ describe('a lease', () => {
   });
 
   test('is held by the only member of a cluster', () => {
-    const cores = new Cores({ replicas: 1, level: 6, readLeasesMs: { 1: LEASE_MS } });
+    const cores = new Cores({ replicas: 1, readLeasesMs: { 1: LEASE_MS } });
     cores.run(2 * LEASE_TICKS);
     expect(indexAt(cores, 1)).toBe(1);
   });

@@ -5,7 +5,7 @@ import { Cores, type CoresOptions, type Envelope } from '../cores.ts';
 const ASKED = { type: 'confirmRead', epoch: 1, ballot: { round: 1, leader: 1 }, nonce: 7 } as const;
 
 function elected(options: Partial<CoresOptions> = {}): Cores {
-  const cores = new Cores({ replicas: 5, level: 6, ...options });
+  const cores = new Cores({ replicas: 5, ...options });
   cores.elect(1);
   return cores;
 }
@@ -131,7 +131,7 @@ describe('a read', () => {
   });
 
   test("gets no bound before the leader's NOOP is chosen, and is served afterwards", () => {
-    const cores = new Cores({ replicas: 5, level: 6 });
+    const cores = new Cores({ replicas: 5 });
     cores.input(1, { type: 'campaign' });
     cores.deliver(({ message }) => message.type !== 'accepted');
     collect(cores);
@@ -148,13 +148,4 @@ describe('a read', () => {
     expect([2, 3].map((id) => cores.core(id).election.ticksSinceLeader)).toEqual([3, 3]);
     expect(cores.leaderRole(1).ticksSinceHeard.get(2)).toBe(3);
   });
-});
-
-test('below level 6, followers send each other nothing', () => {
-  const cores = elected({ level: 5 });
-  forward(cores);
-  collect(cores);
-  cores.deliver();
-  expect(cores.effects(2, 'readIndexed')).toHaveLength(1);
-  expect(cores.sent.filter(({ from, to }) => from !== 1 && to !== 1)).toEqual([]);
 });

@@ -9,7 +9,9 @@ const BALLOT = { round: 1, leader: 1 };
 const READ = { type: 'readIndex', epoch: 1, nonce: 7, promised: BALLOT } as const;
 
 function elected(options: Partial<CoresOptions> = {}): Cores {
-  const cores = new Cores({ replicas: 3, level: 5, ...options });
+  const cores = new Cores({ replicas: 3, ...options });
+  // After its start, an acceptor waits for the end of any lease that it may have granted.
+  cores.nowMs += 2 * cores.limits.leaseGrantMs;
   cores.elect(1);
   return cores;
 }
@@ -78,9 +80,12 @@ describe('a forwarded write', () => {
   });
 
   test.each<[string, Partial<CoresOptions>, number]>([
-    ['at level 4', { level: 4 }, 1],
-    ['with five replicas', { replicas: 5 }, 1],
-    ['at a follower without a vote', { nonVoting: [2] }, 1],
+    ['with five replicas and a leader lease', { replicas: 5, limits: { leaseGrantMs: 200 } }, 1],
+    [
+      'at a follower without a vote, with a leader lease',
+      { nonVoting: [2], limits: { leaseGrantMs: 200 } },
+      1,
+    ],
     ['where two of five are a quorum', { replicas: 5, quorums: { phase1: 4, phase2: 2 } }, 2],
   ])('%s, the follower knows as much as reads cover', (_, options, slots) => {
     const cores = withOpenWrite(options);
@@ -164,7 +169,7 @@ describe("a follower's read", () => {
   });
 
   test("is not answered before the leader's NOOP is chosen, or after a stop", () => {
-    const cores = new Cores({ replicas: 3, level: 5 });
+    const cores = new Cores({ replicas: 3 });
     cores.input(1, { type: 'campaign' });
     cores.deliver(exceptVotes);
     expect(cores.inject(2, 1, READ)).toEqual([]);

@@ -52,12 +52,6 @@ describe('a replica that replaces a joining one', () => {
 });
 
 describe('the next membership', () => {
-  test('may have an address with TLS from level 2 on', () => {
-    const address = { ...addressOf(3), peerUrl: 'https://replica-3:7601' };
-    const next = planned({ ...THREE, level: 2 }, { type: 'move', id: 3, address });
-    expect(next).toEqual([...voters(1, 2, 3), '2 and 2']);
-  });
-
   test('after an addition has a joining member and the same voters', () => {
     const add = { type: 'add', id: 4, address: addressOf(4), role: 'joining' } as const;
     expect(planned(THREE, add)).toEqual([...voters(1, 2, 3), '4 joining', '2 and 2']);
@@ -204,9 +198,8 @@ describe('a read lease', () => {
     expect(planChange(leased, order, LIFE)).toMatchObject({ members });
   });
 
-  test('needs level 6 and a member', () => {
+  test('needs a member', () => {
     const order = { type: 'readLease', id: 4, readLeaseMs: 1 } as const;
-    expect(planned({ ...leased, level: 5 }, order)).toMatch(/synod upgrade finish/);
     expect(planned(leased, { ...order, id: 9 })).toMatch(/9 is not a member/);
   });
 });

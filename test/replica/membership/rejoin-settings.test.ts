@@ -21,9 +21,9 @@ function after(first: Membership, ...orders: readonly RequestedChange[]): Member
   }, first);
 }
 
-function* allQuorums(level: number): Generator<Membership> {
+function* allQuorums(): Generator<Membership> {
   for (let replicas = 3; replicas <= 7; replicas += 1) {
-    const { membership } = new Cores({ replicas, level });
+    const { membership } = new Cores({ replicas });
     for (let phase1 = 1; phase1 <= replicas; phase1 += 1) {
       for (let phase2 = replicas + 1 - phase1; phase2 <= replicas; phase2 += 1)
         yield { ...membership, quorums: { phase1, phase2 } };
@@ -32,21 +32,18 @@ function* allQuorums(level: number): Generator<Membership> {
 }
 
 test.each([
-  ['one rejoin', 1, [replace(1), promote(1)]],
-  ['a second loss while it joins', 1, [replace(1), replace(1), promote(1)]],
-  ['two rejoins', 2, [replace(1), replace(2), promote(1), replace(3), promote(3), promote(2)]],
-])('all quorums outlast %s; below level 7, those that tolerate it', (_, away, orders) => {
-  const tolerant = [...allQuorums(6)].filter(
-    ({ members, quorums }) => members.length - away >= Math.max(quorums.phase1, quorums.phase2),
-  );
-  for (const first of [...allQuorums(7), ...tolerant]) {
+  ['one rejoin', [replace(1), promote(1)]],
+  ['a second loss while it joins', [replace(1), replace(1), promote(1)]],
+  ['two rejoins', [replace(1), replace(2), promote(1), replace(3), promote(3), promote(2)]],
+])('all quorums outlast %s', (_, orders) => {
+  for (const first of allQuorums()) {
     const { epoch, members } = first;
     expect({ ...after(first, ...orders), epoch, members }).toEqual(first);
   }
 });
 
 test('what an operator orders during a rejoin holds', () => {
-  const { membership } = new Cores({ replicas: 4, level: 7, quorums: { phase1: 3, phase2: 2 } });
+  const { membership } = new Cores({ replicas: 4, quorums: { phase1: 3, phase2: 2 } });
   const quorums = { phase1: 2, phase2: 3 };
   const set = after(membership, replace(1), { type: 'quorums', quorums }, promote(1));
   expect(set.quorums).toEqual(quorums);

@@ -12,7 +12,10 @@ import {
 const LIMITS = { pendingRequests: 100, pendingBytes: 1_000 };
 const ANSWER: CommandAnswer = { type: 'absent', revision: 7 };
 
-function attempt(to: Attempt['to'], stamp?: Attempt['stamp']): Attempt {
+function attempt(
+  to: Attempt['to'],
+  stamp = { epoch: 1, ballot: { round: 1, leader: 2 } },
+): Attempt {
   return { to, stamp, sentAtMs: 0, repeats: 0 };
 }
 
@@ -74,7 +77,7 @@ describe('a finished request holds no memory', () => {
 });
 
 describe('each request ends exactly once', () => {
-  test.each(['applied', 'lost', 'expire', 'refuse', 'close'] as const)(
+  test.each(['applied', 'expire', 'refuse', 'close'] as const)(
     'after `applied`, %s changes nothing',
     (later) => {
       const { client, writes } = started('a');
@@ -82,7 +85,6 @@ describe('each request ends exactly once', () => {
       writes.applied('a', 1, ANSWER);
       const calls = {
         applied: () => writes.applied('a', 2, ANSWER),
-        lost: () => writes.lost(2, 'leaderLost'),
         expire: () => writes.expire(1_000, 'deadline'),
         refuse: () => writes.refuse('noLeader', () => true),
         close: () => writes.close('closing'),
@@ -118,15 +120,6 @@ describe('a request ends as `notApplied` only if it never left and never got a s
     expect(client.of('unsent')).toEqual([{ type: 'notApplied', reason: 'deadline' }]);
   });
 
-  test('below level 4, a leader that steps down answers `unknown` for commands that it has proposed', () => {
-    const { client, writes } = started('proposed', 'queued');
-    writes.take(attempt('log'));
-    writes.lost('log', 'steppedDown');
-    writes.refuse('noLeader', ({ origin }) => origin !== undefined);
-    expect(client.of('proposed')).toEqual([{ type: 'unknown', reason: 'steppedDown' }]);
-    expect(client.of('queued')).toEqual([]);
-  });
-
   test("a peer's command without a slot is refused, not forwarded again (M48)", () => {
     const client = new Client();
     const writes = new PendingWrites(LIMITS);
@@ -136,24 +129,14 @@ describe('a request ends as `notApplied` only if it never left and never got a s
     expect(client.of('peer')).toEqual([{ type: 'notApplied', reason: 'noLeader' }]);
     expect(writes.peek()?.id).toBe('own');
   });
-
-  test('only commands that were sent to a lost peer become `unknown`', () => {
-    const { client, writes } = started('to 2', 'to 3');
-    writes.take(attempt(2));
-    writes.take(attempt(3));
-    writes.lost(2, 'leaderLost');
-    expect(client.of('to 2')).toEqual([{ type: 'unknown', reason: 'leaderLost' }]);
-    expect(client.of('to 3')).toEqual([]);
-  });
 });
 
-describe('an attempt with a stamp', () => {
+describe('an attempt', () => {
   const stamp = { epoch: 2, ballot: { round: 5, leader: 2 } };
 
   test('stays pending until the state has applied a later ballot', () => {
     const { client, writes } = started('a');
     writes.take(attempt(2, stamp));
-    writes.lost(2, 'leaderLost');
     writes.passed({ epoch: 1, ballot: { round: 9, leader: 1 } });
     writes.passed(stamp);
     expect(writes.peek()).toBeUndefined();

@@ -12,7 +12,7 @@ const STAMP = { epoch: 2, ballot: { round: 5, leader: 2 } };
 
 function planted(bug: Mutation): Promise<Code> {
   const modules = ['replica/writes/forwarding.ts', 'replica/writes/pending-writes.ts'];
-  return importMutant([bug], modules, ['paxos', 'levels', 'kv', 'runtime', 'replica']);
+  return importMutant([bug], modules, ['paxos', 'levels', 'kv', 'runtime', 'applier', 'replica']);
 }
 
 /** One write, whose attempt is under way at replica 2. */

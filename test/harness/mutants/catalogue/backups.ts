@@ -127,9 +127,9 @@ export const BACKUPS: readonly Mutant[] = [
     expected: ['B3'],
     mutations: [
       {
-        file: 'backup/log-copier.ts',
-        find: 'return isComplete(piece) ||',
-        replace: 'return isComplete(piece) || piece.bytes > 0 ||',
+        file: 'backup/archive-writer.ts',
+        find: 'chainAfter(base.slot, isComplete)',
+        replace: 'chainAfter(base.slot, (piece) => piece.bytes > 0)',
       },
     ],
     hints: [26],

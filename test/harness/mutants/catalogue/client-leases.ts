@@ -101,14 +101,14 @@ export const CLIENT_LEASES: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/replica.ts',
-        find: 'this.requests.proposer.add(allowed, options, done);',
+        find: 'this.requests.proposer.add(operation, options, done);',
         replace: `if (operation.type === 'leaseRenew' && this.core.role.name === 'leader') {
       const { appliedUpTo, revision } = this.store;
       const { lease } = operation;
       const answer = { type: 'leaseRenewed', revision, lease, ttlMs: 1 } as const;
       return done({ type: 'applied', slot: appliedUpTo, answer });
     }
-    this.requests.proposer.add(allowed, options, done);`,
+    this.requests.proposer.add(operation, options, done);`,
       },
     ],
     hints: [135],

@@ -143,11 +143,6 @@ export const LOG: readonly Mutant[] = [
     const request = this.#byId.get(id) ?? any;
     if (request === undefined) return;`,
       },
-      {
-        file: 'replica/writes/proposer.ts',
-        find: "      writes.lost('log', 'steppedDown');\n",
-        replace: '',
-      },
     ],
     hints: [3],
   },

@@ -43,10 +43,11 @@ export const REPLICA: readonly Mutant[] = [
     expected: ['I14'],
     mutations: [
       {
-        file: 'replica/writes/pending-writes.ts',
-        find: '      if (sent?.to !== to || sent.stamp !== undefined) continue;',
-        replace: `      if (sent?.to === to && sent.stamp !== undefined) this.submitAgain(request);
-      if (sent?.to !== to || sent.stamp !== undefined) continue;`,
+        file: 'replica/writes/proposer.ts',
+        find: '    if (!isNew) return;',
+        replace: `    if (!isNew) return;
+    const lost = this.#leader === self ? 'log' : this.#leader;
+    for (const one of writes.all) if (one.sent && one.sent.to === lost) writes.submitAgain(one);`,
       },
     ],
     hints: [10],

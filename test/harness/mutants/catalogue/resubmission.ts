@@ -93,20 +93,6 @@ export const RESUBMISSION: readonly Mutant[] = [
     hints: [13],
   },
   {
-    id: 'O208',
-    priority: 'P0',
-    title: 'a result is lost with the old leader',
-    expected: ['I30'],
-    mutations: [
-      {
-        file: 'replica/writes/pending-writes.ts',
-        find: 'sent?.to !== to || sent.stamp !== undefined',
-        replace: 'sent?.to !== to',
-      },
-    ],
-    hints: [3],
-  },
-  {
     id: 'O209',
     priority: 'P0',
     title: 'a follower takes results only from its leader, not from the slots that it applies',
@@ -129,8 +115,8 @@ export const RESUBMISSION: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/writes/forwarding.ts',
-        find: 'if (reason !== undefined || stamp === undefined) {',
-        replace: 'if (reason !== undefined || stamp?.epoch !== 0) {',
+        find: '    this.#resigned = stamp;\n    writes.submitAgain(request);',
+        replace: "    writes.settle(request, { type: 'notApplied', reason: 'noLeader' });",
       },
     ],
     hints: [20],
@@ -143,7 +129,7 @@ export const RESUBMISSION: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/request-sweep.ts',
-        find: 'return requiresLeader !== true && levelOf(membership) >= WRITE_RESUBMISSION;',
+        find: 'return requiresLeader !== true;',
         replace: 'return false;',
       },
     ],

@@ -41,8 +41,8 @@ export const STORAGE: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/replica.ts',
-        find: 'this.requests.proposer.add(allowed, options, done);',
-        replace: 'this.requests.proposer.add(decided(allowed, this.store), options, done);',
+        find: 'this.requests.proposer.add(operation, options, done);',
+        replace: 'this.requests.proposer.add(decided(operation, this.store), options, done);',
       },
       {
         file: 'replica/replica.ts',

@@ -108,8 +108,8 @@ export class BackupProcess {
     cluster: {
       status: () =>
         this.#call((host, done) => {
-          const { clusterId = null, level } = host.status();
-          done({ clusterId, level, backupDestinations: destinationsAt(host, this.#world.time) });
+          const { clusterId = null } = host.status();
+          done({ clusterId, backupDestinations: destinationsAt(host, this.#world.time) });
         }),
     },
     maintenance: {

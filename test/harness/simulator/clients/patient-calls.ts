@@ -10,7 +10,6 @@ import type { SimulatedReplica } from '../replica/simulated-replica.ts';
 
 export const PATIENT_MS = MAX_REMAINING_MS / 2;
 
-const BLAMES_LEADER: ReadonlySet<string> = new Set(['leaderLost', 'steppedDown']);
 const GIVES_UP: ReadonlySet<string> = new Set(['noLeader', 'deadline']);
 
 export function hasReplica({ host }: SimulatedReplica): boolean {
@@ -29,7 +28,7 @@ export class PatientCalls {
       const isPatient = this.#open.delete(call);
       if (!isPromised || !('reason' in outcome)) return;
       const { reason, type } = outcome;
-      if (BLAMES_LEADER.has(reason) || (isPatient && GIVES_UP.has(reason))) {
+      if (isPatient && GIVES_UP.has(reason)) {
         violate('I30: a request outlives its leader', `${type}: ${reason} at replica ${at.id}`);
       }
     };

@@ -55,10 +55,6 @@ function unknownProbe(reason: Extract<WriteOutcome, { type: 'unknown' }>['reason
       return 'deadlineUnknown';
     case 'interrupted':
       return 'unknownInterrupted';
-    case 'leaderLost':
-      return 'unknownLeaderLost';
-    case 'steppedDown':
-      return 'unknownSteppedDown';
     default:
       return unreachable(reason);
   }

@@ -176,8 +176,6 @@ export const PROBES = {
   lowerNoop: "an inherited NOOP followed a later leader's",
   lowerBallotInEpoch: 'an epoch began with a lower ballot than the one before had reached',
   unknownInterrupted: 'the outcome of a command is unknown because its replica stopped',
-  unknownLeaderLost: 'the outcome of a command is unknown because the leader was lost',
-  unknownSteppedDown: 'the outcome of a command is unknown because its leader stepped down',
   refusedNoLeader: 'a request was refused because there is no leader',
   refusedNotReady: 'a request was refused because its replica is not ready',
   refusedRemoved: 'a request was refused because its replica was removed from the cluster',

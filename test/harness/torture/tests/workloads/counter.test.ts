@@ -12,7 +12,7 @@ function loseResponses({ replica }: MemoryRun, everyTh: number): void {
   replica.write = (operation, options, done) => {
     const isLost = writes++ % everyTh === 0;
     write(operation, options, (outcome) =>
-      done(isLost ? { type: 'unknown', reason: 'leaderLost' } : outcome),
+      done(isLost ? { type: 'unknown', reason: 'interrupted' } : outcome),
     );
   };
 }
