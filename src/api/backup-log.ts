@@ -5,10 +5,12 @@ import type { LeaderClock } from '../replica/reads/leader-clock.ts';
 import { type Command, commandBytes, type Slot } from '../paxos/command.ts';
 import { wallMsOf } from '../applier/applier.ts';
 import { encodeLogFile } from '../storage/log/log-file.ts';
+import type { StoreReader } from '../storage/state/state.ts';
 
 export interface BackupLogRequest {
   readonly replica: Pick<ReplicaApi, 'store' | 'status'>;
   readonly clock: LeaderClock;
+  readonly store: StoreReader;
   /** Infinity asks only for the newest slot. */
   readonly from: Slot;
   readonly maxBytes: number;
@@ -24,8 +26,8 @@ export function readBackupLog(
   request: BackupLogRequest,
   done: (file: Buffer | undefined) => void,
 ): void {
-  const { clock, from, replica } = request;
-  const { appliedUpTo, hash, lineage, revision } = replica.store;
+  const { clock, from, replica, store } = request;
+  const { appliedUpTo, hash, lineage, revision } = store;
   const { clusterId = '', level } = replica.status();
   const first = Math.min(from, appliedUpTo + 1);
   readCommands(request, first, appliedUpTo, (commands) => {

@@ -8,7 +8,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { certificateProblemOf, clientNameOf } from '../certificates/client-certificates.ts';
-import type { StoreReader } from '../host/api.ts';
+import type { StoreReader } from '../storage/state/state.ts';
 import type { Sender } from '../kv/access/access-operations.ts';
 import { coversLease } from '../kv/access/foreign-leases.ts';
 import type { Rates } from '../kv/access/rates.ts';
@@ -270,7 +270,7 @@ export class Caller {
   }
 
   /** Charges a write to the token's rate in bytes, or denies it. */
-  admitWrite(operation: Operation, store: StoreReader, note = ''): Denial | undefined {
+  admitWrite(operation: Operation, store: StoreReader | undefined, note = ''): Denial | undefined {
     const token = this.currentToken;
     if (token?.bytesPerSecond === undefined) return undefined;
     const waitS = this.#access.countBytes(token, writtenBytes(operation, store), note.length);

@@ -1,5 +1,5 @@
 /** Preloads the leases of items, which a response needs to show their remaining TTL. */
-import type { StoreReader } from '../host/api.ts';
+import type { StoreReader } from '../storage/state/state.ts';
 import type { Item } from '../kv/item.ts';
 import type { Key } from '../kv/key.ts';
 import { leaseKey } from '../kv/leases/lease-records.ts';

@@ -2,11 +2,11 @@
  * Reads a key range page by page, for one request on either port. The replica's other work runs
  * between pages. A scan ends at its deadline or key limit, and waits while memory is scarce.
  */
-import type { ItemPage, StoreReader } from '../host/api.ts';
+import type { ItemPage } from '../host/api.ts';
 import { readableParts, type Rules } from '../kv/access/rules.ts';
 import type { KeyRange } from '../kv/key-range.ts';
 import type { Key } from '../kv/key.ts';
-import type { Page, PageDone, PageQuery } from '../storage/state/state.ts';
+import type { Page, PageDone, PageQuery, StoreReader } from '../storage/state/state.ts';
 import type { Capacity } from './admission/capacity.ts';
 import type { Deadline } from './admission/deadline.ts';
 import { loadLeases } from './item-leases.ts';
@@ -15,7 +15,7 @@ import { memoryOf } from './admission/memory-estimates.ts';
 
 export interface ScanOptions {
   readonly capacity: Capacity;
-  readonly replica: { readonly store: StoreReader };
+  readonly replica: { readonly store: StoreReader | undefined };
   readonly deadline?: Deadline | undefined;
   /** Until a scan has read this many bytes, it may run up to its fully extended deadline. */
   readonly modestBytes?: number;
@@ -45,7 +45,7 @@ export interface Walk extends KeyRange {
 export type ScanStop =
   | Exclude<Page, ItemPage>
   | { readonly type: 'unreadable'; readonly error: Error }
-  | { readonly type: 'deadline' | 'tooManyKeys' | 'abandoned' };
+  | { readonly type: 'deadline' | 'tooManyKeys' | 'abandoned' | 'notReady' };
 
 /** Keys per page. A request for up to twice as many, such as Kubernetes' 500, takes one page. */
 const PAGE_KEYS = 256;
@@ -97,6 +97,7 @@ export class RangeScan {
         const { store } = replica;
         const stop = this.#reasonToStop();
         if (stop !== undefined) return finish(stop);
+        if (store === undefined) return finish({ type: 'notReady' });
         if (revision > store.revision) return finish({ type: 'ahead', revision: store.revision });
         store.count(part, revision, (error, count) => {
           if (error !== undefined) finish({ type: 'unreadable', error });
@@ -140,10 +141,13 @@ export class RangeScan {
     capacity.beginPage(() => {
       const stop = this.#reasonToStop();
       if (stop !== undefined) return finish(stop);
-      readablePage(replica.store, rules, query, (error, page) => {
+      const { store } = replica;
+      if (store === undefined) return finish({ type: 'notReady' });
+      readablePage(store, rules, query, (error, page) => {
         if (error !== undefined) return finish({ type: 'unreadable', error });
         if (page.type !== 'page') return finish(page);
-        loadLeases(replica.store, withLeases ? page.entries : [], (failure) => {
+        if (store !== replica.store) return finish({ type: 'notReady' });
+        loadLeases(store, withLeases ? page.entries : [], (failure) => {
           if (failure !== undefined) finish({ type: 'unreadable', error: failure });
           else if (memoryOf(page.entries) <= SMALL_BYTES) finish(page);
           else capacity.turns.soon(() => finish(page));

@@ -52,7 +52,7 @@ export class ResumePoints {
   }
 
   *#check(): Steps<void> {
-    const aging = this.#replica.store.agingRevision(this.#replica.clusterTimeMs());
+    const aging = this.#replica.store?.agingRevision(this.#replica.clusterTimeMs()) ?? 0;
     for (const watch of this.#watches) {
       if (watch.resumePoint >= aging && !watch.isMidRevision) continue;
       watch.renewResumePoint();

@@ -20,6 +20,7 @@ import { PARTS_AT_ONCE } from './limits.ts';
 import type { EtcdReplica, PortContext } from './port-context.ts';
 import type { Outgoing } from './protocol/messages.ts';
 import type { MethodName } from './protocol/methods.ts';
+import type { StoreReader } from '../storage/state/state.ts';
 
 /** How long a serializable read waits for a revision that this replica has not reached. */
 const UNDER_WAY_MS = 1_000;
@@ -265,7 +266,7 @@ export class Call<Response = never> implements Requester {
   read(
     options: Pick<ReadOptions, 'consistency' | 'keys'> & { readonly revision?: number | undefined },
     right: Right,
-    done: (revision: number) => void,
+    done: (revision: number, store: StoreReader) => void,
   ): void {
     if (!this.caller.has(right))
       return this.withRight(right, () => this.read(options, right, done));
@@ -277,7 +278,7 @@ export class Call<Response = never> implements Requester {
       if (grant.type === 'refused') return this.fail(notDone(grant.reason));
       if (consistency === 'lease') this.#wire.consistency = grant.consistency;
       try {
-        if (!this.#isOver && this.allows(right)) done(grant.revision);
+        if (!this.#isOver && this.allows(right)) done(grant.revision, grant.store);
       } catch (error) {
         // An item is corrupt. Fail the call, and rethrow so that the replica replaces its state.
         this.fail(FAILURES.unreadable);
@@ -285,7 +286,7 @@ export class Call<Response = never> implements Requester {
       }
     };
     const isUrgent = consistency === 'local' || this.method === 'LeaseKeepAlive';
-    if (consistency === 'local' && revision > this.replica.store.revision) {
+    if (consistency === 'local' && revision > this.replica.revision) {
       // Another replica may have shown that revision a moment ago. A quorum knows, if one answers.
       const briefMs = Math.min(deadlineMs / 2, UNDER_WAY_MS);
       const latest = {

@@ -79,7 +79,7 @@ export class PortContext {
   }
 
   /** The header of a response. To etcd's clients, an empty store has revision 1. */
-  header(revision: number = this.replica.store.revision): Outgoing<'ResponseHeader'> {
+  header(revision: number = this.replica.revision): Outgoing<'ResponseHeader'> {
     this.#follow();
     return {
       cluster_id: this.#clusterNumber,

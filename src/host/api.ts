@@ -1,6 +1,6 @@
 /**
  * What a replica offers to the HTTP API. Every callback is called exactly once, unless its comment
- * says otherwise, and perhaps before the method returns. `leader` and `store.revision` are cheap
+ * says otherwise, and perhaps before the method returns. `leader` and `revision` are cheap
  * enough to be read for every request.
  */
 import type { Notice } from '../notices/notice.ts';
@@ -25,7 +25,7 @@ import type {
   MembershipOutcome,
   QuorumReport,
 } from '../transport/membership-request.ts';
-import type { KeyHistoryEntry, Page, State } from '../storage/state/state.ts';
+import type { KeyHistoryEntry, Page, StoreReader } from '../storage/state/state.ts';
 import type { Access } from './access.ts';
 import type { EventReader } from './event-feed.ts';
 import type { HeldLock } from './watches/lock-waits.ts';
@@ -40,33 +40,6 @@ export type ItemPage = Extract<Page, { readonly type: 'page' }>;
 
 /** One version of a key. Without an item, the key was deleted at that revision. */
 export type HistoryEntry = KeyHistoryEntry;
-
-/**
- * Read access to the key-value store. `item` may block on disk I/O, unless the key was preloaded by
- * `read` or `isInMemory` is true for it.
- */
-export type StoreReader = Pick<
-  State,
-  | 'revision'
-  | 'oldestRevision'
-  | 'compactedRevision'
-  | 'flushedRevision'
-  | 'agingRevision'
-  | 'item'
-  | 'itemToReplace'
-  | 'isInMemory'
-  | 'load'
-  | 'count'
-  | 'page'
-  | 'changes'
-  | 'keyHistory'
-  | 'authors'
-  | 'waiting'
-  | 'timers'
-  | 'appliedUpTo'
-  | 'hash'
-> &
-  Partial<Pick<State, 'lineage' | 'reclaimer' | 'index' | 'timeline'>>;
 
 /** Progress of a snapshot transfer between two replicas. */
 export interface SnapshotTransfer {
@@ -112,12 +85,18 @@ export interface Leader {
 
 export interface ReplicaApi {
   readonly replicaId: ReplicaId;
-  readonly store: StoreReader;
+  /**
+   * The state that may be served now, or `undefined` if this replica is not ready. A granted read
+   * comes with it. Work that goes on in a later turn must ask again: the state may be replaced.
+   */
+  readonly store: StoreReader | undefined;
+  /** The revision that this replica has reached; 0 while it has no state. */
+  readonly revision: number;
   /** The leader, as far as this replica knows. */
   leader(): Leader | undefined;
   status(): ReplicaStatus;
   write(operation: Operation, options: WriteOptions, done: WriteDone): void;
-  /** Waits until a read may be served. While `done` runs, the store is at `grant.revision`. */
+  /** Waits until a read may be served. While `done` runs, `grant.store` is at `grant.revision`. */
   read(options: ReadOptions, done: (grant: ReadGrant) => void): void;
   /** Whether this replica was removed from its cluster. If so, its state no longer changes. */
   isRemoved(): boolean;

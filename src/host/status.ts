@@ -174,6 +174,11 @@ export function briefStatusOf({ core, health }: Replica): BriefStatus {
   };
 }
 
+/** Whether the replica's state may have diverged, so that it must not be served. */
+export function isInDoubt({ core, repair }: Replica): boolean {
+  return repair.divergence.isInDoubt(leaderOf(core));
+}
+
 export function leaderKnownBy(replica: Replica | undefined): Leader | undefined {
   if (replica === undefined) return undefined;
   const { core } = replica;

@@ -106,7 +106,7 @@ function exchangeOf(arrived: Arrived, caller: Caller, secret?: string): HttpExch
     refuseRequest(context, request, response, told, {
       caller,
       requestId: context.nextRequestId(),
-      revision: context.replica.store.revision,
+      revision: context.replica.revision,
       hasBody: request.complete,
     });
     return undefined;

@@ -274,7 +274,7 @@ export class HttpExchange implements Requester {
     }
   }
 
-  refuse(problem: Problem, revision: number = this.context.replica.store.revision): void {
+  refuse(problem: Problem, revision: number = this.context.replica.revision): void {
     this.#release();
     const { caller, context, request, requestId, response } = this;
     if (problem.code === 'too_many_leases') context.onLimit('leases');

@@ -111,7 +111,7 @@ function writeAndClose(
   const body = renderProblem(problem, requestId, leader, hasIdempotencyKey);
   const head = isPrivate
     ? context.privateHeadOf(requestId)
-    : context.headOf(requestId, context.replica.store.revision);
+    : context.headOf(requestId, context.replica.revision);
   head.push('Content-Type', PROBLEM_TYPE, 'Content-Length', `${Buffer.byteLength(body)}`);
   head.push('Date', new Date().toUTCString(), 'Connection', 'close', ...problem.headers);
   let text = `HTTP/1.1 ${problem.status} ${STATUS_CODES[problem.status] ?? ''}\r\n`;

@@ -9,6 +9,7 @@ import type { Fence } from '../kv/leases/lease-operations.ts';
 import type { Refusal } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
+import type { StoreReader } from '../storage/state/state.ts';
 import type { WriteTrace } from '../transport/write-trace.ts';
 
 /** Why a request had no effect. It is safe to send it again. */
@@ -45,6 +46,8 @@ export interface Granted {
   /** The consistency level that the read got: `lease` only if this replica holds a read lease. */
   readonly consistency: ReadOptions['consistency'];
   readonly readIndex: Slot;
+  /** It stays at `revision` until the callback returns. */
+  readonly store: StoreReader;
   readonly revision: number;
   /** How old the data may be, in ms: 0 for a linearizable read, infinite if it is not known. */
   readonly stalenessMs: number;

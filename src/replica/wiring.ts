@@ -97,7 +97,7 @@ export function wireRequests(
     onLimit,
     ask: (nonce, isRetry) =>
       isRetry ? loop.input({ type: 'read', nonce }) : readRoute.ask(nonce, clock.nowMs()),
-    position: store,
+    store,
     loading: { store, loop },
     timing: new BatchTiming(READ_BATCHING, scheduler, () => loop.wake()),
     firstNonce: options.firstNonce,

@@ -199,22 +199,23 @@ function buildNetwork(parts: Parts): HttpNetwork {
     handlers: {
       onMessage(from, message, said) {
         parts.monitor.hear(from, message);
-        parts.host.onMessage(from, message, said);
+        parts.host.peers.onMessage(from, message, said);
         // Heartbeats are what wakes an idle follower, whose own timer hardly ever fires.
         if (message.type === 'heartbeat') CHORES.fireDue();
       },
-      knownWritesFor: (peer, type) => parts.host.knownWritesFor(peer, type),
-      isLost: () => parts.host.isLost(),
+      knownWritesFor: (peer, type) => parts.host.peers.knownWritesFor(peer, type),
+      isLost: () => parts.host.peers.isLost(),
       onLink(peer) {
-        parts.host.onLink();
+        parts.host.peers.onLink();
         parts.etcd?.onLink(peer);
       },
-      onLinkClosed: (peer) => parts.host.onLinkClosed(peer),
-      serveChosen: (request, done, by) => parts.host.serveChosen(request, done, by),
-      serveProbe: () => parts.host.serveProbe(),
-      serveMembershipRequest: (request, done) => parts.host.serveMembershipRequest(request, done),
-      keepSnapshot: (from) => parts.host.keepSnapshot(from),
-      serveSnapshot: (from, request, done) => parts.host.serveSnapshot(from, request, done),
+      onLinkClosed: (peer) => parts.host.peers.onLinkClosed(peer),
+      serveChosen: (request, done, by) => parts.host.peers.serveChosen(request, done, by),
+      serveProbe: () => parts.host.peers.serveProbe(),
+      serveMembershipRequest: (request, done) =>
+        parts.host.peers.serveMembershipRequest(request, done),
+      keepSnapshot: (from) => parts.host.peers.keepSnapshot(from),
+      serveSnapshot: (from, request, done) => parts.host.peers.serveSnapshot(from, request, done),
     },
     etcdUrl: config.listen.etcd.port === undefined ? undefined : () => etcdUrlsForPeer(parts),
     report: () => parts.api.reports.own(),

@@ -2,12 +2,14 @@ import { expect, test } from 'vitest';
 import { CatchUp, MAX_WAITING_REQUESTS } from '../../src/api/access/catch-up.ts';
 import { FairQueue } from '../../src/api/admission/fair-queue.ts';
 import type { ReadGrant } from '../../src/replica/outcomes.ts';
+import { fakeStore } from '../support/fake-store.ts';
 
 const GRANTED: ReadGrant = {
   type: 'granted',
   consistency: 'linearizable',
   readIndex: 1,
   revision: 1,
+  store: fakeStore(),
   stalenessMs: 0,
 };
 

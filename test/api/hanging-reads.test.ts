@@ -47,7 +47,7 @@ async function coldReplica() {
   const get = async (path: string) => (await fetch(`${http.url}/v1/${path}`)).text();
   // Afterwards this follower has applied all writes.
   await get('kv/absent');
-  await until(() => replica.store.flushedRevision === replica.store.revision);
+  await until(() => replica.store?.flushedRevision === replica.revision);
   caching.mockRestore();
   return { ...port, replica, get };
 }
@@ -88,7 +88,7 @@ test('no read blocks the replica, which goes on taking writes', async () => {
   });
   await until(() => cold.replica.replica?.waiting.reads === 7 && disk.held.length >= 4);
   const { header } = await cold.put('other', 'new');
-  await until(() => cold.replica.store.revision === header?.revision);
+  await until(() => cold.replica.revision === header?.revision);
   expect(ended).toEqual([]);
   disk.resume();
   expect((await Promise.all(reads)).flat()).toEqual([]);
@@ -101,7 +101,7 @@ test('a get that has waited shows the item of the revision that it names', async
   const range = cold.ask('Range', RANGE);
   await until(() => cold.replica.replica?.waiting.reads === 1 && disk.held.length > 0);
   const written = await cold.put('key', 'new');
-  await until(() => cold.replica.store.revision === written.header?.revision);
+  await until(() => cold.replica.revision === written.header?.revision);
   disk.resume();
   const { header, kvs } = await range;
   expect([header?.revision, text(kvs[0]?.value)]).toEqual([written.header?.revision, 'new']);

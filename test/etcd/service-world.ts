@@ -126,7 +126,7 @@ export class ServiceWorld {
   }
 
   item(key: string): Item | undefined {
-    return this.cluster.host(this.cluster.leader).store.item(key);
+    return this.cluster.store(this.cluster.leader).item(key);
   }
 
   isolate(id: number): void {

@@ -159,7 +159,7 @@ describe('a token with a TTL', () => {
   test('expires everywhere in an idle cluster, at the cost of one slot and no revision', () => {
     const world = worldWith(3_000);
     const host = world.host(world.leader);
-    const [slot, revision] = [host.highestApplied, host.store.revision];
+    const [slot, revision] = [host.highestApplied, host.revision];
     const told = new Set<number>();
     for (const id of [1, 2, 3])
       world
@@ -171,7 +171,7 @@ describe('a token with a TTL', () => {
     world.runMs(1_000);
     expect(told.size).toBe(3);
     world.runMs(61_000);
-    expect([host.highestApplied, host.store.revision]).toEqual([slot + 1, revision]);
+    expect([host.highestApplied, host.revision]).toEqual([slot + 1, revision]);
     expect(outcomeOf(world, 1, put('a'), host.access().tokens.get(HASH))).toBe('forbidden');
   });
 

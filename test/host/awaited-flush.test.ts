@@ -24,7 +24,7 @@ test('a new member gets a snapshot of its epoch', () => {
   const world = start();
   world.add(4, 'joining');
   world.untilReady([4], 2_000);
-  expect(world.host(4).store.item('key')).toBeDefined();
+  expect(world.store(4).item('key')).toBeDefined();
 });
 
 test('a replica that has diverged gets a snapshot of its slot', () => {
@@ -35,13 +35,13 @@ test('a replica that has diverged gets a snapshot of its slot', () => {
   world.contradict(id);
   world.until(() => world.replica(id).host !== before, 'restart');
   world.untilReady([id], 2_000);
-  expect(world.host(id).store.item('key')).toBeDefined();
+  expect(world.store(id).item('key')).toBeDefined();
 });
 
 test('a defragmentation ends', () => {
   const world = start();
   world.answered(world.write(1, put('key')));
-  world.answered(world.write(1, { type: 'compact', revision: world.host(1).store.revision }));
+  world.answered(world.write(1, { type: 'compact', revision: world.host(1).revision }));
   world.runMs(2_000);
   const outcome = new Pending<string>();
   world.host(1).replica?.store.reclaimer?.defragment((one) => outcome.settle(one));
@@ -51,7 +51,7 @@ test('a defragmentation ends', () => {
 test('a flush that nobody waits for keeps to the interval', () => {
   const world = start();
   world.runMs(5_000);
-  const { flushedRevision, revision } = world.host(1).store;
+  const { flushedRevision, revision } = world.store(1);
   expect(flushedRevision).toBeLessThan(revision);
 });
 

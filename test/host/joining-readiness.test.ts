@@ -13,7 +13,7 @@ test('volumes can be replaced in turn, each as soon as the replica before is rea
     world.untilReady([id]);
   }
   expect(world.answered(world.write(1, put('after')))).toMatchObject([{ type: 'applied' }]);
-  expect(world.host(1).store.item('kept')).toBeDefined();
+  expect(world.store(1).item('kept')).toBeDefined();
 });
 
 test.each([

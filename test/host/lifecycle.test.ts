@@ -44,7 +44,7 @@ function* crashes(survives: boolean) {
 }
 
 test.each([true, false])('starts without a peer (the last write survives: %s)', (survives) => {
-  const states = [...crashes(survives)].map(({ replica }) => replica.host?.store.revision);
+  const states = [...crashes(survives)].map(({ replica }) => replica.host?.revision);
   expect(states.length).toBeGreaterThan(2);
   expect(states.at(-1)).toBe(4);
   // The old state or the new one.
@@ -52,7 +52,7 @@ test.each([true, false])('starts without a peer (the last write survives: %s)', 
 });
 
 test('after a snapshot is installed, the log alone is not treated as complete', () => {
-  const installed = [...crashes(false)].filter(({ replica }) => replica.host?.store.revision === 4);
+  const installed = [...crashes(false)].filter(({ replica }) => replica.host?.revision === 4);
   expect(installed.length).toBeGreaterThan(0);
   for (const { replica, world } of installed) {
     replica.loseState();

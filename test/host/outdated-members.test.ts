@@ -16,5 +16,5 @@ test.each([true, false])('it rejoins after the loss of its disk (autoRejoin: %s)
   const { clientUrl, peerUrl } = memberOf(2);
   if (!autoRejoin) world.order({ type: 'replace', id: 2, by: 2, address: { clientUrl, peerUrl } });
   world.untilReady([2]);
-  expect(world.host(2).store.item('kept')).toBeDefined();
+  expect(world.store(2).item('kept')).toBeDefined();
 });

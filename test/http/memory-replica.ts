@@ -113,6 +113,10 @@ export class MemoryReplica implements ReplicaApi {
     });
   }
 
+  get revision(): number {
+    return this.store.revision;
+  }
+
   /** The leader, with its client URL. Replica 1 is this one. */
   leader(): Leader | undefined {
     return this.leaderId === undefined ? undefined : LEADERS[this.leaderId - 1];
@@ -204,7 +208,14 @@ export class MemoryReplica implements ReplicaApi {
     }
     const consistency = options.consistency === 'lease' ? 'linearizable' : options.consistency;
     const stalenessMs = consistency === 'local' ? 11.2 : 0;
-    return { type: 'granted', consistency, readIndex: appliedUpTo, revision, stalenessMs };
+    return {
+      type: 'granted',
+      consistency,
+      readIndex: appliedUpTo,
+      revision,
+      store: this.store,
+      stalenessMs,
+    };
   }
 
   isRemoved(): boolean {

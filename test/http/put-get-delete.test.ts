@@ -216,6 +216,7 @@ describe('get', () => {
       consistency: 'lease',
       readIndex: 1,
       revision,
+      store: http.replica.store,
       stalenessMs: 0,
     } as const;
     http.replica.plannedGrants.push(grant);

@@ -56,7 +56,13 @@ test('responds with 304 if nothing has changed, with the revision that it knows'
 
 test('returns the age of the data at the time of the response, not of the request', async () => {
   const headers = { 'If-None-Match': '"1"', Prefer: 'wait=1', 'Max-Staleness': '500ms' };
-  const stale = { type: 'granted', consistency: 'local', readIndex: 1, revision: 1 } as const;
+  const stale = {
+    type: 'granted',
+    consistency: 'local',
+    readIndex: 1,
+    revision: 1,
+    store: http.replica.store,
+  } as const;
   const { plannedGrants } = http.replica;
   plannedGrants.push({ ...stale, stalenessMs: 10 }, { ...stale, stalenessMs: 499 });
   const local = '/v1/kv/a?consistency=local';

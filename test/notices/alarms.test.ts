@@ -37,7 +37,7 @@ test('each alarm of the core has a code and its values', () => {
 test("a replica's event has the code beside the text", () => {
   const world = new CalmWorld().start();
   const event = vi.spyOn(world.ghost, 'event').mockReturnValue(undefined);
-  world.host(3).onMessage(2, prepare, NO_KNOWN_WRITES);
+  world.host(3).peers.onMessage(2, prepare, NO_KNOWN_WRITES);
   world.runMs(100);
   expect(event).toHaveBeenCalledWith(3, {
     type: 'alarm',

@@ -37,7 +37,7 @@ describe('a state that a majority contradicts', () => {
     const after = world.host(wrong).replica;
     expect(after).not.toBe(before);
     expect(after?.store.base).toBeGreaterThan(0);
-    world.until(() => world.host(wrong).store.item('key-19') !== undefined, 'its content');
+    world.until(() => world.host(wrong).store?.item('key-19') !== undefined, 'its content');
     expect(after?.store.hash).toBe(world.host(world.leader).replica?.store.hash);
   });
 
@@ -47,8 +47,7 @@ describe('a state that a majority contradicts', () => {
     world.runMs(2_000);
     const [wrong = 0] = world.followers;
     const host = world.host(wrong);
-    const { replica: before, store } = host;
-    const { revision } = store;
+    const { replica: before, revision } = host;
     world.damageState(wrong);
     const granted: number[] = [];
     let refusedInReplay = 0;
@@ -162,7 +161,7 @@ test.each([0, 1e9])(
     world.until(isBack, 'a readmitted replica', LIMIT_MS);
     const told = world.ghost.recent.filter((line) => line.includes('"suspect"'));
     expect(told).toHaveLength(1);
-    expect(new TextDecoder().decode(world.host(follower).store.item('k7')?.value)).toBe('value');
+    expect(new TextDecoder().decode(world.store(follower).item('k7')?.value)).toBe('value');
   },
 );
 
@@ -243,7 +242,7 @@ test.each(['leader', 'follower'] as const)(
       new Set(world.replicas.map(({ host }) => host?.status().appliedUpTo)).size === 1;
     world.until(isLevel, 'a common state');
     for (const { id } of world.replicas) {
-      const { value } = world.host(id).store.item('late19') ?? {};
+      const { value } = world.store(id).item('late19') ?? {};
       expect(new TextDecoder().decode(value)).toBe(VALUE);
     }
     expect(world.replica(damaged).directory.incarnation).not.toBe(incarnation);
@@ -276,7 +275,7 @@ test.each([
   );
   world.runMs(LIMIT_MS);
   expect(world.replicas.map(({ host }) => host?.status().ready)).toEqual([false, false, false]);
-  expect(world.host(struck).store.item('late19')).toBeUndefined();
+  expect(world.store(struck).item('late19')).toBeUndefined();
 });
 
 test.each(['linearizable', 'local'] as const)(
@@ -293,7 +292,7 @@ test.each(['linearizable', 'local'] as const)(
     });
     const isRepaired = (): boolean => host.replica !== before && host.status().ready;
     world.until(isRepaired, 'a new state', LIMIT_MS);
-    expect(host.store.item('key-4')).toBeDefined();
+    expect(host.replica?.store.item('key-4')).toBeDefined();
   },
 );
 
@@ -310,7 +309,7 @@ test('a flush that hits the same corruption during a repair is not fatal', () =>
   world.until(() => host.replica === undefined, 'a repair');
   sync.mock.lastCall?.[1](missing);
   world.until(() => host.status().ready, 'a new state', LIMIT_MS);
-  expect(host.store.item('key-0')).toBeDefined();
+  expect(host.replica?.store.item('key-0')).toBeDefined();
 });
 
 test('a replica that has found damage is not ready, even before the repair begins', () => {

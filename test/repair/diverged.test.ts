@@ -30,7 +30,7 @@ test('a diverged replica restarts only from a snapshot, wherever it crashes', ()
     for (const peer of peers) peer.start();
     world.until(() => world.host(id).status().ready, 'repair', 20_000);
     expect(world.host(id).replica?.store.base).toBeGreaterThan(0);
-    expect(world.host(id).store.revision).toBe(1);
+    expect(world.host(id).revision).toBe(1);
   }
   expect(steps).toBeGreaterThan(2);
 });

@@ -41,7 +41,7 @@ function forked(secondWrites: number, version?: string, change?: (world: CalmWor
 function expectHistory(world: CalmWorld, ids: readonly number[], key: string): void {
   world.untilReady(ids, 20_000);
   write(world, 'after', 1);
-  for (const id of ids) expect(world.host(id).store.item(key)).toBeDefined();
+  for (const id of ids) expect(world.store(id).item(key)).toBeDefined();
 }
 
 test.each([
@@ -65,7 +65,7 @@ test.each([
 
 test('nor does one give way if only the snapshot of that member shows its history', () => {
   const { world } = forked(3);
-  vi.spyOn(world.host(4), 'knownWritesFor').mockReturnValue(NO_KNOWN_WRITES);
+  vi.spyOn(world.host(4).peers, 'knownWritesFor').mockReturnValue(NO_KNOWN_WRITES);
   for (const id of VOTERS) {
     world.replica(id).start();
     world.runMs(15_000);
@@ -76,7 +76,7 @@ test('nor does one give way if only the snapshot of that member shows its histor
 test('without a contradiction, voters catch up from a member without a vote', () => {
   const { world } = forked(0);
   world.replica(1).start();
-  world.until(() => world.host(1).store.item(FIRST) !== undefined, 'catching up', 20_000);
+  world.until(() => world.host(1).store?.item(FIRST) !== undefined, 'catching up', 20_000);
   expect(world.host(1).status().epoch).toBe(2);
 });
 
@@ -87,7 +87,11 @@ test('a voter gives way to an unknown member that has a majority of its own vote
   });
   ghost.mayLose = [1];
   world.replica(1).start();
-  world.until(() => world.replica(1).host?.store.item(FIRST) !== undefined, 'other state', 20_000);
+  world.until(
+    () => world.replica(1).host?.replica?.store.item(FIRST) !== undefined,
+    'other state',
+    20_000,
+  );
   expect([...ghost.losers]).toEqual([1]);
 });
 

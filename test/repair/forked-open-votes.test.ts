@@ -45,7 +45,7 @@ function forkInOpenVotes(): { world: CalmWorld; ghost: ForkGhost } {
 function expectSecondHistory(world: CalmWorld, ids: readonly number[]): void {
   world.untilReady(ids, 30_000);
   expect(world.answered(world.write(LOSER, put('after')))).toMatchObject([{ type: 'applied' }]);
-  for (const id of ids) expect(world.host(id).store.item(SECOND)).toBeDefined();
+  for (const id of ids) expect(world.store(id).item(SECOND)).toBeDefined();
 }
 
 /** Starts the loser. Its requests for chosen slots fail until the returned function is called. */

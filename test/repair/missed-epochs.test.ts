@@ -62,7 +62,7 @@ test('a lost state is fetched from peers that have all rejoined in other incarna
   const isLevel = (): boolean =>
     new Set(world.replicas.map(({ host }) => host?.status().appliedUpTo)).size === 1;
   world.until(isLevel, 'a common state');
-  expect(new TextDecoder().decode(world.host(struck).store.item('k7')?.value)).toBe('value');
+  expect(new TextDecoder().decode(world.store(struck).item('k7')?.value)).toBe('value');
 });
 
 test('a lost state is fetched from the replicas that have replaced all initial members', () => {
@@ -76,7 +76,7 @@ test('a lost state is fetched from the replicas that have replaced all initial m
   replica.loseState();
   replica.start();
   world.until(() => replica.host?.status().ready === true, 'a state', LIMIT_MS);
-  expect(new TextDecoder().decode(world.host(1).store.item('k7')?.value)).toBe('value');
+  expect(new TextDecoder().decode(world.store(1).item('k7')?.value)).toBe('value');
 });
 
 /** Replaces replica `id` by replica `by`, and shuts it down. */
@@ -131,7 +131,7 @@ test('a replica that lost its log and its state rejoins with the help of the mem
   const isBack = (): boolean =>
     replica.directory.incarnation !== before && replica.host?.status().ready === true;
   world.until(isBack, 'its return', LIMIT_MS);
-  expect(world.host(1).store.item('k7')).toBeDefined();
+  expect(world.store(1).item('k7')).toBeDefined();
 });
 
 test('the only member fetches a lost state from the replicas that were members before', () => {
@@ -146,7 +146,7 @@ test('the only member fetches a lost state from the replicas that were members b
   world.replica(leader).loseState();
   world.replica(leader).start();
   world.until(() => world.host(leader).status().ready, 'a state', LIMIT_MS);
-  expect(world.host(leader).store.item('k0')).toBeDefined();
+  expect(world.store(leader).item('k0')).toBeDefined();
 });
 
 const [A, B] = ['a'.repeat(32), 'b'.repeat(32)];

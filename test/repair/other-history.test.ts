@@ -38,5 +38,5 @@ test.each([
   world.runMs(1_000);
   expect(contradicts).toHaveReturnedWith(true);
   expect(world.ghost.recent.join().includes('"fact":"complete"')).toBe(what === 'a snapshot');
-  expect(world.host(id).store.appliedUpTo).toBe(appliedUpTo);
+  expect(world.store(id).appliedUpTo).toBe(appliedUpTo);
 });

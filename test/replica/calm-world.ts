@@ -8,6 +8,7 @@ import type { Member, QuorumSizes } from '../../src/paxos/membership.ts';
 import type { ReadGrant, ReadOptions, WriteOutcome } from '../../src/replica/outcomes.ts';
 import type { InitialMember } from '../../src/host/bootstrap.ts';
 import type { Host } from '../../src/host/host.ts';
+import type { State } from '../../src/storage/state/state.ts';
 import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from '../../src/replica/limits.ts';
 import { DamagedStateError } from '../../src/storage/database/storage-error.ts';
 import { Choices } from '../harness/simulator/choices.ts';
@@ -121,6 +122,13 @@ export class CalmWorld {
     const { host } = this.replica(id);
     if (host === undefined) throw new Error(`replica ${id} is down`);
     return host;
+  }
+
+  /** The state of a running replica, even if clients may not read it. */
+  store(id: ReplicaId): State {
+    const { replica } = this.host(id);
+    if (replica === undefined) throw new Error(`replica ${id} has no state`);
+    return replica.store;
   }
 
   get leader(): ReplicaId {

@@ -145,5 +145,5 @@ test('the first write after an idle time reaches all replicas within a heartbeat
   const [outcome] = world.answered(world.write(follower, put('a')));
   expect(outcome?.type).toBe('applied');
   world.runMs((core.heartbeatTicks + 2) * tickMs);
-  for (const { id } of world.replicas) expect(world.host(id).store.item('a')).toBeDefined();
+  for (const { id } of world.replicas) expect(world.store(id).item('a')).toBeDefined();
 });

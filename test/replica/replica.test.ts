@@ -98,7 +98,7 @@ test('the leader has no lag, however late its status arrives', () => {
   );
   for (let left = 20; left > 0; left -= 1) world.answered(world.write(leader, put('a')));
   world.runMs(500);
-  asked.onMessage(leader, old?.message ?? assert.fail(), NO_KNOWN_WRITES);
+  asked.peers.onMessage(leader, old?.message ?? assert.fail(), NO_KNOWN_WRITES);
   world.runMs(0.1);
   expect(asked.status().members[leader - 1]).toMatchObject({ appliedUpTo: 1, lag: 0 });
 });

@@ -57,8 +57,8 @@ function statusOf(call: CallOf<'Status'>, stateBytes: number): ResponseOf<'Statu
 
 /** Defragments only this replica, as in etcd, but keeps serving. */
 function defragment(call: CallOf<'Defragment'>): void {
-  const { reclaimer } = call.replica.store;
-  if (reclaimer === undefined) return call.respond({ header: call.header() });
+  const reclaimer = call.replica.store?.reclaimer;
+  if (reclaimer === undefined) return call.fail(FAILURES.noLeader);
   if (!call.makeLongLived()) return;
   const stopWaiting = reclaimer.defragment((outcome) => {
     if (outcome === 'done') call.respond({ header: call.header() });
@@ -104,7 +104,7 @@ function* hash(
     return next;
   };
   yield* reading.walk({ start: '', end: undefined, revision, take });
-  const compacted = call.replica.store.compactedRevision || -1;
+  const compacted = call.replica.store?.compactedRevision || -1;
   return {
     header: call.header(reading.revision),
     hash: sum,

@@ -91,7 +91,8 @@ export function scanOf(call: Call<unknown>, deadline: Deadline = deadlineOf(call
  */
 export function failureOf({ type }: ScanStop): Failure {
   if (type === 'tooManyKeys') return TOO_MANY_KEYS;
-  return type === 'unreadable' || type === 'ahead' ? FAILURES.unreadable : FAILURES.timedOut;
+  const isUnreadable = type === 'unreadable' || type === 'ahead' || type === 'notReady';
+  return isUnreadable ? FAILURES.unreadable : FAILURES.timedOut;
 }
 
 /** Runs the read and responds to the call with its result. */
@@ -116,7 +117,7 @@ export function respondByReading<Response>(
 }
 
 /** Aborts the read with this failure. */
-function* failWith(failure: Failure): Work<never> {
+export function* failWith(failure: Failure): Work<never> {
   yield (done) => done(failure);
   throw new Error('work continued after a failure');
 }
@@ -157,7 +158,7 @@ export class Reading {
   *revisionFor(wanted: number): Work<number> {
     if (wanted <= 0) return this.revision;
     if (wanted > this.revision) return yield* failWith(FAILURES.futureRevision);
-    const isGone = wanted < this.#call.replica.store.oldestRevision;
+    const isGone = wanted < (this.#call.replica.store?.oldestRevision ?? 0);
     return isGone ? yield* failWith(FAILURES.compacted) : wanted;
   }
 
@@ -239,9 +240,9 @@ export class Reading {
   #itemInMemory(key: Key, revision: number, keeps: Keeping): Item | undefined | 'later' {
     const { port, replica, share } = this.#call;
     const { turns } = port.api.capacity;
-    const isCurrent = this.isAtGrant && revision === this.revision;
-    if (!isCurrent || !turns.mayRead || !replica.store.isInMemory(key)) return 'later';
-    const item = replica.store.item(key);
+    const store = this.isAtGrant && revision === this.revision ? replica.store : undefined;
+    if (store === undefined || !turns.mayRead || !store.isInMemory(key)) return 'later';
+    const item = store.item(key);
     if (item === undefined) return undefined;
     if (item.value.length > SMALL_BYTES) turns.noteRead(item.value.length);
     if (keeps === 'nothing') return item;

@@ -3,7 +3,7 @@
  * renewing or revoking one, a client could extend or release a lock that it does not hold.
  */
 import type { Right } from '../../api/access/rights.ts';
-import type { StoreReader } from '../../host/api.ts';
+import type { StoreReader } from '../../storage/state/state.ts';
 import { livingLease } from '../../kv/leases/lease-draft.ts';
 import { type Lease, leaseKey } from '../../kv/leases/lease-records.ts';
 import type { LeaseId } from '../../kv/lifetime.ts';
@@ -37,13 +37,13 @@ export function findLease(
   done: (found: LeaseId | undefined) => void,
 ): void {
   if (!isLeaseIdOrZero(id)) return call.withRight(right, () => done(undefined));
-  const isFound = (): boolean => shownLease(call.replica.store, id) !== undefined;
+  const isFound = (store: StoreReader): boolean => shownLease(store, id) !== undefined;
   const keys = [leaseKey(id)];
-  call.read({ consistency: 'local', keys }, right, () => {
-    if (isFound()) done(id);
+  call.read({ consistency: 'local', keys }, right, (_, local) => {
+    if (isFound(local)) done(id);
     else
-      call.read({ consistency: 'linearizable', keys }, right, () =>
-        done(isFound() ? id : undefined),
+      call.read({ consistency: 'linearizable', keys }, right, (__, latest) =>
+        done(isFound(latest) ? id : undefined),
       );
   });
 }

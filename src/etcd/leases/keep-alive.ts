@@ -36,7 +36,7 @@ export class KeepAliveStream implements StreamListener<Incoming<'LeaseKeepAliveR
 
   onRequest({ ID: id }: Incoming<'LeaseKeepAliveRequest'>): void {
     const call = this.#call;
-    this.#revision = Math.max(this.#revision, call.replica.store.revision);
+    this.#revision = Math.max(this.#revision, call.replica.revision);
     const renewal: Renewal = { id, revision: this.#revision, result: undefined };
     this.#open.push(renewal);
     if (this.#open.length >= OPEN_RENEWALS) {

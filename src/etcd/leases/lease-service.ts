@@ -16,7 +16,7 @@ import { MAX_LEASE_TTL_MS } from '../../kv/lifetime.ts';
 import { FAILURES, ofServer } from '../failures.ts';
 import type { CallOf, Handlers } from '../handlers.ts';
 import { bytesOf } from '../keys.ts';
-import { respondByReading, type Reading, type Work } from '../kv/reading.ts';
+import { failWith, respondByReading, type Reading, type Work } from '../kv/reading.ts';
 import type { Outgoing } from '../protocol/messages.ts';
 import type { RequestOf } from '../protocol/methods.ts';
 import {
@@ -71,7 +71,8 @@ function timeToLive(request: RequestOf<'LeaseTimeToLive'>, call: CallOf<'LeaseTi
   function* work(reading: Reading): Work<Outgoing<'LeaseTimeToLiveResponse'>> {
     const { replica } = call;
     const header = call.header(reading.revision);
-    const lease = shownLease(replica.store, id);
+    const store = replica.store ?? (yield* failWith(FAILURES.unreadable));
+    const lease = shownLease(store, id);
     if (lease === undefined) return { header, ID, TTL: GONE };
     if (!call.allows(call.caller.rightToLease('read', lease))) return {};
     const leftMs = Math.min(lease.ttlMs, Math.max(0, lease.untilMs - replica.clusterTimeMs()));

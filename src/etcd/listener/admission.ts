@@ -197,7 +197,7 @@ function refusalOf(
 
 /** etcd clients read revision 0 as "the latest", so the store must first advance to revision 1. */
 export function needsFirstRevision({ method, replica }: Call<Message>): boolean {
-  return replica.store.revision === 0 && ON_STORE.has(method);
+  return replica.revision === 0 && ON_STORE.has(method);
 }
 
 /** Advances the store to revision 1. Calls `done` once applied locally, or fails the call. */

@@ -3,9 +3,8 @@
  * so finding a key's predecessor takes a scan of the whole queue. That is done once. Afterwards the
  * order follows the queue's changes: a new key always joins at the end.
  */
-import type { StoreReader } from '../../host/api.ts';
 import { compareKeys, type Key } from '../../kv/key.ts';
-import type { ChangedItem } from '../../storage/state/state.ts';
+import type { ChangedItem, StoreReader } from '../../storage/state/state.ts';
 
 export interface Position {
   readonly key: Key;

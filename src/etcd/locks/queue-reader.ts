@@ -55,6 +55,7 @@ interface Moment {
 function orderFrom(call: Call<unknown>, moment: Moment, done: Done<QueueOrder>): void {
   const { prefix, revision } = moment;
   const { store } = call.replica;
+  if (store === undefined) return done(FAILURES.unreadable);
   const { order } = call.port.queueOrders.of(prefix, call);
   if (order?.store !== store || revision > store.revision) return scanOrder(call, moment, done);
   if (order.revision >= revision) return done(order);
@@ -75,6 +76,7 @@ function scanOrder(
   done: Done<QueueOrder>,
 ): void {
   const { store } = call.replica;
+  if (store === undefined) return done(FAILURES.unreadable);
   const positions: Position[] = [];
   const take: Walk['take'] = ({ entries, next }) => {
     for (const { item, key } of entries)

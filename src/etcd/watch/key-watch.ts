@@ -60,6 +60,7 @@ export class KeyWatch implements Watch {
   #bridge(compacted: WatchResult, done: PullDone): void {
     const { api, replica } = this.#port;
     const { store } = replica;
+    if (store === undefined) return done(new Error('this replica is not ready'), compacted);
     const { oldestRevision: revision } = store;
     const key = this.#key;
     const after = this.upTo;

@@ -46,7 +46,7 @@ export class StreamWatch {
     this.id = id;
     this.after = after;
     this.#options = options;
-    this.#compactedRevision = replica.store.compactedRevision;
+    this.#compactedRevision = replica.store?.compactedRevision ?? 0;
     if (request.wantsProgress) {
       this.#silence = setTimeout(() => onSilent(this), port.limits.progressMs);
     }

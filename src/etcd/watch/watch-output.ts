@@ -36,7 +36,7 @@ export class WatchOutput {
 
   /** The store's revision, kept from dropping to 0 while a snapshot replaces the state. */
   get currentRevision(): number {
-    return Math.max(this.#revision, this.call.replica.store.revision);
+    return Math.max(this.#revision, this.call.replica.revision);
   }
 
   /** Sends a watch response. Call it only from a task that the send queue is running. */

@@ -109,7 +109,7 @@ class WatchStream implements StreamListener<Incoming<'WatchRequest'>> {
     const consistency = call.port.api.defaultConsistency;
     replica.read({ consistency, deadlineMs, requiresLeader: true }, (grant) => {
       if (grant.type === 'granted') return done(grant.revision);
-      if (grant.reason === 'noLeader') return done(replica.store.revision);
+      if (grant.reason === 'noLeader') return done(replica.revision);
       // Default to a timeout: "no leader" and most other errors make Go clients abandon watches.
       const isLast = grant.reason === 'closing' || grant.reason === 'removed';
       call.fail(isLast ? notDone(grant.reason) : FAILURES.timedOut);

@@ -27,11 +27,11 @@ interface LockStore {
 }
 
 export class LockWaits {
-  readonly #store: () => LockStore;
+  readonly #store: () => LockStore | undefined;
   /** Waiting clients, by the key of the lock's record. */
   readonly #waits = new Map<Key, Set<LockWait>>();
 
-  constructor(store: () => LockStore) {
+  constructor(store: () => LockStore | undefined) {
     this.#store = store;
   }
 
@@ -63,8 +63,8 @@ export class LockWaits {
 
   #look(key: Key): void {
     const store = this.#store();
-    const item = store.item(key);
-    if (item === undefined) return;
+    const item = store?.item(key);
+    if (store === undefined || item === undefined) return;
     const { fence, lease, owner } = decodeLock(item.value);
     const held = store.item(leaseKey(lease));
     if (held === undefined) return;

@@ -68,7 +68,8 @@ export interface Watch {
 }
 
 export interface WatchesOptions {
-  readonly store: () => WatchedStore;
+  /** While there is none, watches wait. */
+  readonly store: () => WatchedStore | undefined;
   /** Whether this replica's state may have diverged. Watches then fail, and resume elsewhere. */
   readonly isInDoubt?: () => boolean;
   readonly scheduler: Pick<Scheduler, 'defer'>;
@@ -127,14 +128,15 @@ export class Watches {
    * requested by a client does not cancel watches that are already open.
    */
   open(options: WatchOptions): Watch {
-    const { compactedRevision } = this.#options.store();
-    if (options.after >= compactedRevision - 1) return new OpenWatch(this, options);
+    const store = this.#options.store();
+    const isCompacted = store !== undefined && options.after < store.compactedRevision - 1;
+    if (!isCompacted) return new OpenWatch(this, options);
     return this.#refused(options);
   }
 
   /** The result for a watch whose history is gone. `deletedUpTo` is the last pruned revision. */
   compacted(deletedUpTo: number): WatchResult {
-    const { compactedRevision } = this.#options.store();
+    const compactedRevision = this.#options.store()?.compactedRevision ?? 0;
     return { type: 'compacted', oldestRevision: Math.max(deletedUpTo, compactedRevision - 1) };
   }
 
@@ -142,7 +144,7 @@ export class Watches {
     let isClosed = false;
     const refuse = (done: PullDone): void => {
       if (isClosed) return;
-      this.#options.store().changes(BEFORE_ALL, (error, changes) => {
+      this.#changes(BEFORE_ALL, (error, changes) => {
         done(error, this.compacted(changes.type === 'compacted' ? changes.oldestRevision : 0));
       });
     };
@@ -186,7 +188,7 @@ export class Watches {
    * revision, so that other watches just as far behind can share the read.
    */
   #startFor({ upTo }: OpenWatch): number {
-    const { flushedRevision, revision } = this.#options.store();
+    const { flushedRevision = 0, revision = 0 } = this.#options.store() ?? {};
     return upTo < flushedRevision ? revision : Math.min(upTo, revision);
   }
 
@@ -210,7 +212,7 @@ export class Watches {
 
   /** Reads one watch's next changes: at once if they are in memory, else via the disk queue. */
   catchUp(watch: OpenWatch): void {
-    if (watch.upTo >= Math.max(this.#oversized, this.#options.store().flushedRevision)) {
+    if (watch.upTo >= Math.max(this.#oversized, this.#options.store()?.flushedRevision ?? 0)) {
       this.#readFor(watch, (error, changes) => watch.read(error, changes));
     } else {
       this.#behind.add(watch);
@@ -252,7 +254,14 @@ export class Watches {
     const { changedKeys: wholeChanges = MAX_CHANGED_KEYS } = this.#options.limits;
     const limit = query.cursor === undefined ? CHANGES : Math.min(PIECE_CHANGES, wholeChanges);
     const bounds = { limit, maxBytes: CHANGED_BYTES, wholeChanges };
-    this.#options.store().changes({ ...query, ...bounds }, done);
+    this.#changes({ ...query, ...bounds }, done);
+  }
+
+  /** Without a state there are no changes yet. `applied` is called when there is one. */
+  #changes(query: ChangesQuery, done: ChangesDone): void {
+    const store = this.#options.store();
+    if (store === undefined) done(undefined, { type: 'changes', changes: [], upTo: query.after });
+    else store.changes(query, done);
   }
 
   defer(run: () => void): void {
@@ -260,7 +269,7 @@ export class Watches {
   }
 
   #readForWaiting(): void {
-    const { revision } = this.#options.store();
+    const revision = this.#options.store()?.revision ?? 0;
     if (this.#isReporting || this.#waiting.size === 0 || revision <= this.#upTo) return;
     this.#isReporting = true;
     const withBefore = this.#waiting.wantBefore;
@@ -280,7 +289,7 @@ export class Watches {
       // those further ahead may succeed. Advance `#upTo` first, so that an up-to-date watch waits
       // for new changes instead of repeating the failed read.
       const upTo = this.#upTo;
-      this.#upTo = this.#options.store().revision;
+      this.#upTo = this.#options.store()?.revision ?? 0;
       for (const watch of this.#waiting.takeAll()) {
         watch.hasSeen(upTo);
         this.catchUp(watch);

@@ -320,7 +320,7 @@ function serveSelf(exchange: HttpExchange): void {
     const subject = caller.currentToken?.subject;
     const signedIn = subject === undefined ? '' : `"subject":${JSON.stringify(subject)},`;
     const json = `{"enabled":${caller.token !== undefined},"name":${name === null ? null : jsonOfUtf8(name)},${signedIn}${jsonGrant(grant)}${remaining}}`;
-    exchange.respondJson(200, context.replica.store.revision, json);
+    exchange.respondJson(200, context.replica.revision, json);
   });
 }
 

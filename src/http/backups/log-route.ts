@@ -44,9 +44,9 @@ export function serveBackupLog(exchange: HttpExchange): void {
   const { limits, replica } = exchange.context;
   const from = parseQuery(exchange, BACKUP_LOG.query).whole('from') ?? Infinity;
   expectNoBody(exchange);
-  readWithLeaderClock(exchange, (clock) => {
-    const { revision } = replica.store;
-    const request = { replica, clock, from, maxBytes: limits.listBytes };
+  readWithLeaderClock(exchange, (clock, store) => {
+    const { revision } = store;
+    const request = { replica, store, clock, from, maxBytes: limits.listBytes };
     readBackupLog(
       { ...request, readLog: (range, done) => readLog(exchange, range, done) },
       (file) => {

@@ -72,7 +72,7 @@ function sinkOf(exchange: HttpExchange): BackupSink {
         stop();
         exchange.endStream();
       });
-      exchange.beginStream(context.replica.store.revision, [
+      exchange.beginStream(context.replica.revision, [
         'Content-Type',
         TYPE,
         'Content-Disposition',

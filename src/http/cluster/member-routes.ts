@@ -323,7 +323,7 @@ function replicasIn(order: RequestedChange): readonly string[] {
 
 /** Responds with 202 if a new member still has to catch up. */
 function respond(exchange: HttpExchange, order: RequestedChange, outcome: MembershipOutcome): void {
-  const { revision } = exchange.context.replica.store;
+  const { revision } = exchange.context.replica;
   switch (outcome.type) {
     case 'planned':
       return exchange.respondJson(200, revision, jsonReport(order, outcome.report, true));

@@ -184,7 +184,7 @@ function respondFromReports(
   expectNoInput(exchange);
   const { logger, replica, reports } = exchange.context;
   reports.all().then(
-    (all) => exchange.respondJson(200, replica.store.revision, JSON.stringify(jsonOf(all))),
+    (all) => exchange.respondJson(200, replica.revision, JSON.stringify(jsonOf(all))),
     (error: unknown) => {
       logger?.error({ err: error }, 'the reports of the replicas could not be gathered');
       exchange.refuse(new Problem('internal', 'the reports could not be gathered'));
@@ -259,7 +259,7 @@ function respondToTransfer(exchange: HttpExchange, outcome: TransferOutcome): vo
       const { leader } = outcome;
       const warnings = successorWarnings(leader, exchange.context.replica.status());
       const json = JSON.stringify({ leader, ...(warnings.length > 0 && warningFields(warnings)) });
-      exchange.respondJson(200, exchange.context.replica.store.revision, json);
+      exchange.respondJson(200, exchange.context.replica.revision, json);
       return;
     }
     case 'refused':

@@ -1,6 +1,6 @@
 /** The authors and notes of revisions, as far as a caller may see them. */
 import type { Caller } from '../../api/caller.ts';
-import type { StoreReader } from '../../host/api.ts';
+import type { StoreReader } from '../../storage/state/state.ts';
 import { mayReadAccess, mayReadKey, mayReadRange, mayWriteKey } from '../../kv/access/rules.ts';
 import { USER_MARK } from '../../kv/access/users.ts';
 import type { Authorship } from '../../kv/authorship.ts';

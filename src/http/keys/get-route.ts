@@ -134,7 +134,7 @@ function serveCurrent(exchange: HttpExchange, get: GetRequest, grant: Granted): 
   const { condition, key, options, waitMs } = get;
   const { capacity, unsent } = exchange.context;
   if (!capacity.turns.mayRead) return serveLater(exchange, get, grant);
-  const item = itemOf(exchange, key);
+  const item = itemOf(exchange, grant, key);
   const bytes = (get.meta ? JSON_BYTES_PER_BYTE : 1) * (item?.value.length ?? 0);
   if (bytes > SMALL_BYTES) capacity.turns.noteRead(bytes);
   const isUnchanged =
@@ -149,15 +149,15 @@ function serveCurrent(exchange: HttpExchange, get: GetRequest, grant: Granted): 
   }
   waitForChange(exchange, { key, after: grant.revision, waitMs }, (hasChanged) => {
     if (!hasChanged && refusesToWait(exchange)) return;
-    const { revision } = exchange.context.replica.store;
-    if (hasChanged && options.consistency !== 'local') {
+    const { revision, store } = exchange.context.replica;
+    if (hasChanged && options.consistency !== 'local' && store === grant.store) {
       return serveCurrent(exchange, get, { ...grant, revision });
     }
     // Repeat the consistency check. The one made before the long poll proves neither how fresh the
     // data is now, nor that the key is unchanged.
     readWith(exchange, options, (now) => {
       if (hasChanged) serveCurrent(exchange, get, now);
-      else respondWithLease(exchange, get, now, itemOf(exchange, key));
+      else respondWithLease(exchange, get, now, itemOf(exchange, now, key));
     });
   });
 }
@@ -223,9 +223,9 @@ function serveOlder(
 }
 
 /** Reads the item. On a storage error, responds before rethrowing, which stops the replica. */
-function itemOf(exchange: HttpExchange, key: Key): Item | undefined {
+function itemOf(exchange: HttpExchange, { store }: Granted, key: Key): Item | undefined {
   try {
-    return exchange.context.replica.store.item(key);
+    return store.item(key);
   } catch (error) {
     exchange.refuse(notDone('notReady'));
     throw error;
@@ -255,7 +255,7 @@ function respondWithLease(
   grant: Granted,
   item: Item | undefined,
 ): void {
-  loadLeases(exchange.context.replica.store, [{ item }], (error) => {
+  loadLeases(grant.store, [{ item }], (error) => {
     if (error === undefined) respondWithItem(exchange, get, grant, item);
     else exchange.refuse(notDone('notReady'));
   });

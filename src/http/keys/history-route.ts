@@ -2,12 +2,13 @@
  * `GET /v1/history/{key}`: the revisions of a key that are still kept, newest first, page by page.
  */
 import { loadLeases } from '../../api/item-leases.ts';
-import type { HistoryEntry, StoreReader } from '../../host/api.ts';
+import type { HistoryEntry } from '../../host/api.ts';
 import type { Key } from '../../kv/key.ts';
 import type { Granted } from '../../replica/outcomes.ts';
-import type { KeyHistoryPage } from '../../storage/state/state.ts';
+import type { KeyHistoryPage, StoreReader } from '../../storage/state/state.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { compacted } from '../response/outcome.ts';
+import { notDone } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';
 import { expectNoBody } from '../request/body.ts';
 import {
@@ -82,7 +83,7 @@ export function serveHistory(exchange: HttpExchange): void {
   if (redirectsToLeader(exchange)) return;
   const { options, page } = history;
   readWith(exchange, optionsAt(options, page?.revision), (grant) => {
-    const { oldestRevision } = exchange.context.replica.store;
+    const { oldestRevision } = grant.store;
     if (page !== undefined && page.revision > grant.revision) {
       exchange.refuse(restoredSinceCursor());
     } else if (page !== undefined && page.revision < oldestRevision) {
@@ -113,6 +114,7 @@ function parseHistory(exchange: HttpExchange): HistoryRequest {
 function respondWithPage(exchange: HttpExchange, history: HistoryRequest, grant: Granted): void {
   const { digest, key, limit, page } = history;
   const { caller, context } = exchange;
+  const { store } = grant;
   const revision = page?.revision ?? grant.revision;
   const below = page?.below ?? Number.POSITIVE_INFINITY;
   const maxBytes = context.limits.listBytes;
@@ -144,16 +146,19 @@ function respondWithPage(exchange: HttpExchange, history: HistoryRequest, grant:
     const body = [
       `{"revision":${revision},"items":[`,
       json,
-      `],"times":${JSON.stringify(timesOf(items, context.replica.store))}`,
+      `],"times":${JSON.stringify(timesOf(items, store))}`,
       column('authors', (at) => credits.get(at)?.author),
       column('notes', (at) => credits.get(at)?.note),
       `,"next":${next}}`,
     ];
     respondInPieces(exchange, revision, body, consistencyHeaders(grant));
   };
-  readPageWhenRoom(exchange, history.options.deadlineMs, (ended) =>
-    context.replica.store.keyHistory({ key, below, limit, maxBytes }, (error, found) => {
-      const { store } = context.replica;
+  readPageWhenRoom(exchange, history.options.deadlineMs, (ended) => {
+    const isReplaced = (): boolean => store !== context.replica.store;
+    const refuse = (): void => ended(() => exchange.refuse(notDone('notReady')));
+    if (isReplaced()) return refuse();
+    store.keyHistory({ key, below, limit, maxBytes }, (error, found) => {
+      if (isReplaced()) return refuse();
       const mayKnow = mayKnowAuthor(caller, key);
       const revisions = new Map(found.entries.map((entry) => [entry.revision, mayKnow]));
       readCredits(caller, store, revisions, (unread, credits) =>
@@ -161,12 +166,12 @@ function respondWithPage(exchange: HttpExchange, history: HistoryRequest, grant:
           ended(() => respond(error ?? unread ?? failure, found, credits)),
         ),
       );
-    }),
-  );
+    });
+  });
 }
 
 function timesOf(entries: readonly HistoryEntry[], { timeline }: StoreReader): (string | null)[] {
-  const times = entries.map(({ revision }) => timeline?.wallMsOf(revision));
+  const times = entries.map(({ revision }) => timeline.wallMsOf(revision));
   return times.map((wallMs) => (wallMs === undefined ? null : new Date(wallMs).toISOString()));
 }
 

@@ -232,7 +232,7 @@ function serveLease(exchange: HttpExchange): void {
   expectNoBody(exchange);
   if (redirectsToLeader(exchange)) return;
   readWith(exchange, { ...options, keys: [leaseKey(lease)] }, (grant) => {
-    const found = storedLease(context.replica.store, lease);
+    const found = storedLease(grant.store, lease);
     const headers = consistencyHeaders(grant);
     if (found === undefined) {
       return exchange.refuse(leaseGone(undefined, headers), grant.revision);
@@ -303,7 +303,7 @@ class LeasePage {
 
   collect(): void {
     const { from, limit } = this.#list;
-    const { caller, context } = this.#exchange;
+    const { caller } = this.#exchange;
     let skipped = 0;
     readRange(this.#exchange, {
       ...leasesRange(from),
@@ -317,7 +317,7 @@ class LeasePage {
       take: ({ entries, next }) => {
         for (const { item, key } of entries) {
           const id = leaseOfKey(key);
-          const lease = timedLease(context.replica.store, id, item.value);
+          const lease = timedLease(this.#grant.store, id, item.value);
           if (skipped === SKIPPED_LEASES) {
             this.#unscanned = id;
             return undefined;

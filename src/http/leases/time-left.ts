@@ -12,7 +12,8 @@ export function ttlOf(replica: ReplicaApi): TtlOf {
   return ({ lifetime }) => {
     if (lifetime === undefined) return undefined;
     if (lifetime.type === 'until') return remainingMs(replica, lifetime.untilMs);
-    const lease = storedLease(replica.store, lifetime.lease);
+    const { store } = replica;
+    const lease = store && storedLease(store, lifetime.lease);
     return lease === undefined ? 0 : remainingMs(replica, lease.untilMs);
   };
 }

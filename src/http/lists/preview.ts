@@ -10,7 +10,7 @@ const CONTINUATION_BYTES = 3;
 
 export function jsonPreview({ item, key }: Selected, { replica, ttlOf }: HttpContext): string {
   const { revision, value } = item;
-  const wallMs = replica.store.timeline?.wallMsOf(revision);
+  const wallMs = replica.store?.timeline.wallMsOf(revision);
   const time = wallMs === undefined ? '' : `,"time":"${new Date(wallMs).toISOString()}"`;
   const fields = `${jsonValueFields(startOf(value))},"size":${value.length}${time}`;
   return `{${jsonKeyField(key)},${fields}${jsonAfterValue(item, ttlOf)}`;

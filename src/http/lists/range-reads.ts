@@ -41,7 +41,7 @@ export function readRange(exchange: HttpExchange, read: RangeRead): void {
 
 export function problemOf({ context }: HttpExchange, stop: ScanStop): Problem {
   if (stop.type === 'compacted') return compacted(stop.oldestRevision);
-  if (stop.type === 'ahead') return notDone('notReady');
+  if (stop.type === 'ahead' || stop.type === 'notReady') return notDone('notReady');
   if (stop.type !== 'unreadable') return notDone(stop.type === 'deadline' ? 'deadline' : 'closing');
   context.logger?.error({ err: stop.error }, 'a page of the store could not be read');
   return new Problem('internal', 'the store could not be read');

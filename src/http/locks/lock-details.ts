@@ -14,6 +14,7 @@ import {
 } from '../../kv/leases/lease-records.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { type RangeRead, readRange } from '../lists/range-reads.ts';
+import { notDone } from '../response/outcome.ts';
 import { HOLDER_BYTES } from './schemas.ts';
 
 interface LockRead extends Pick<RangeRead, 'deadline' | 'revision'> {
@@ -35,7 +36,9 @@ export function readDetails(
 ): void {
   readItem(exchange, read, leaseKey(read.lock.lease), (record) => {
     if (record === undefined) return done();
-    const lease = timedLease(exchange.context.replica.store, read.lock.lease, record.value);
+    const { store } = exchange.context.replica;
+    if (store === undefined) return exchange.refuse(notDone('notReady'));
+    const lease = timedLease(store, read.lock.lease, record.value);
     const { rules } = exchange.caller;
     const finish = (holder?: string): void =>
       countWaiters(exchange, read, (waiters) => done({ lease, holder, waiters }));

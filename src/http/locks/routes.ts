@@ -309,13 +309,13 @@ function serveLock(exchange: HttpExchange): void {
 /** Reads a lock and its lease at one revision. Rereads both if the lease is not in memory. */
 function readLock(exchange: HttpExchange, name: Key, options: ConsistencyOptions): void {
   readWith(exchange, options, (grant) => {
-    const { replica } = exchange.context;
-    const lock = lockOf(replica.store, name);
+    const { store } = grant;
+    const lock = lockOf(store, name);
     const key = lock && leaseKey(lock.lease);
-    if (key !== undefined && !replica.store.isInMemory(key) && !options.keys?.includes(key)) {
+    if (key !== undefined && !store.isInMemory(key) && !options.keys?.includes(key)) {
       return readLock(exchange, name, { ...options, keys: [lockKey(name), key] });
     }
-    const lease = lock === undefined ? undefined : storedLease(replica.store, lock.lease);
+    const lease = lock === undefined ? undefined : storedLease(store, lock.lease);
     const headers = consistencyHeaders(grant);
     if (lock === undefined || lease === undefined) {
       return exchange.refuse(lockFree(headers), grant.revision);

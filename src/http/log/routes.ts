@@ -91,7 +91,7 @@ function serveLog(exchange: HttpExchange): void {
     const next = last !== undefined && last < range.to ? last + 1 : null;
     const rules = exchange.caller.rules;
     const items = withCommas(entries, (entry) => jsonLogEntry(entry, rules));
-    respondInPieces(exchange, exchange.context.replica.store.revision, [
+    respondInPieces(exchange, exchange.context.replica.revision, [
       '{"items":[',
       items,
       `],"next":${next}}`,
@@ -111,7 +111,7 @@ function serveSlot(exchange: HttpExchange): void {
         new Problem('slot_not_found', `this replica has accepted nothing in slot ${slot}`),
       );
     } else {
-      respondInPieces(exchange, context.replica.store.revision, jsonLogEntry(entry, caller.rules));
+      respondInPieces(exchange, context.replica.revision, jsonLogEntry(entry, caller.rules));
     }
   });
 }

@@ -9,6 +9,7 @@ import { parseDuration, parseWhole } from './numbers-and-durations.ts';
 import { invalid, type Query, type READ_PARAMETERS } from './query.ts';
 import { quoteBytes, wrongHeader } from './quoting.ts';
 import { prefersLeader } from './prefer-header.ts';
+import type { StoreReader } from '../../storage/state/state.ts';
 
 export interface ConsistencyOptions extends ReadOptions {
   /** The read is refused if the replica's data is staler than this. */
@@ -87,23 +88,27 @@ export function readWith(
 }
 
 /** A linearizable read, for routes with no consistency option. `serve` may throw a `Problem`. */
-export function readLatest(exchange: HttpExchange, serve: () => void): void {
+export function readLatest(exchange: HttpExchange, serve: (store: StoreReader) => void): void {
   const deadlineMs = exchange.context.limits.requestMs;
   const options = { deadlineMs, maxStalenessMs: Infinity, requiresLeader: prefersLeader(exchange) };
-  readWith(exchange, { consistency: 'linearizable', ...options }, () => exchange.attempt(serve));
+  readWith(exchange, { consistency: 'linearizable', ...options }, ({ store }) =>
+    exchange.attempt(() => serve(store)),
+  );
 }
 
 /** Like `readLatest`, and also reads the leader's clock, which dates all writes. */
 export function readWithLeaderClock(
   exchange: HttpExchange,
-  serve: (clock: LeaderClock) => void,
+  serve: (clock: LeaderClock, store: StoreReader) => void,
 ): void {
   const { limits, replica } = exchange.context;
   // The first read waits out an election, so that a dead leader is not asked for its clock.
   readLatest(exchange, () => {
     replica.leaderClock(limits.requestMs, (clock) => {
+      const { store } = replica;
       if (clock === undefined) exchange.refuse(notDone('noLeader'));
-      else exchange.attempt(() => serve(clock));
+      else if (store === undefined) exchange.refuse(notDone('notReady'));
+      else exchange.attempt(() => serve(clock, store));
     });
   });
 }
@@ -117,7 +122,7 @@ function refusedRead(
   { minRevision = 0 }: ConsistencyOptions,
   reason: NotDoneReason,
 ): Problem {
-  const { revision } = context.replica.store;
+  const { revision } = context.replica;
   if (reason !== 'deadline' || minRevision <= revision) return notDone(reason);
   const detail = `this replica did not reach revision ${minRevision} in time: it is at revision ${revision}`;
   return new Problem('deadline', detail);

@@ -27,7 +27,7 @@ export function redirectsToLeader(exchange: HttpExchange): boolean {
   const location = leader.clientUrl.replace(/\/$/, '') + target.origin;
   exchange.respond(
     307,
-    context.replica.store.revision,
+    context.replica.revision,
     ['Location', location, 'Preference-Applied', 'redirect', 'Vary', 'Prefer'],
     '',
   );

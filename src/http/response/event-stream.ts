@@ -81,7 +81,7 @@ export class EventStream {
     const type = ['Content-Type', UTF8_TYPES[format]];
     const closing = context.isClosing ? [] : ['Connection', 'close'];
     const head = [...type, ...headers, ...closing];
-    this.#exchange.beginStream(context.replica.store.revision, head);
+    this.#exchange.beginStream(context.replica.revision, head);
     this.#exchange.endStream();
     // The socket times out only if even heartbeats stall: the client is gone or not reading.
     request.socket.setTimeout(STALLED_HEARTBEATS * watchHeartbeatMs);

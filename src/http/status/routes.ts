@@ -212,7 +212,7 @@ function serveLimits(exchange: HttpExchange): void {
   const { context } = exchange;
   expectNoInput(exchange);
   const limits = { ...context.otherLimits, ...context.limits };
-  exchange.respondJson(200, context.replica.store.revision, JSON.stringify(limits));
+  exchange.respondJson(200, context.replica.revision, JSON.stringify(limits));
 }
 
 /** Anyone may see a probe's status, but `?verbose` needs the right to read the cluster. */
@@ -235,7 +235,7 @@ function respondToProbe(
   json: string,
   text: string,
 ): void {
-  const { revision } = exchange.context.replica.store;
+  const { revision } = exchange.context.replica;
   if (exchange.request.method === 'OPTIONS') respondToOptions(exchange);
   else if (verbose) exchange.respondJson(200, revision, json);
   else
@@ -256,7 +256,7 @@ function respondToOptions(exchange: HttpExchange): void {
     route: { path },
   } = exchange;
   const methods = path === '/' ? 'OPTIONS' : 'GET, HEAD, OPTIONS';
-  exchange.respond(200, context.replica.store.revision, ['Allow', methods], '');
+  exchange.respond(200, context.replica.revision, ['Allow', methods], '');
 }
 
 function serveMetrics(exchange: HttpExchange): void {
@@ -269,7 +269,7 @@ function serveMetrics(exchange: HttpExchange): void {
   const shown = probePort?.isOpen === true ? [metrics] : [metrics, ...named, pathMetrics];
   const respond = (texts: readonly string[]): void => {
     const headers = ['Content-Type', metrics.contentType];
-    exchange.respond(200, replica.store.revision, headers, texts.join('\n'));
+    exchange.respond(200, replica.revision, headers, texts.join('\n'));
   };
   Promise.all(shown.map((one) => one.text())).then(respond, (error: unknown) => {
     context.logger?.error({ err: error }, 'the metrics could not be read');
@@ -282,7 +282,7 @@ function serveOpenApi(exchange: HttpExchange): void {
   exchange.allowCaching();
   const { pages, replica } = exchange.context;
   withPages(exchange, () =>
-    exchange.respondJson(200, replica.store.revision, forReader(pages.texts.openApi, exchange)),
+    exchange.respondJson(200, replica.revision, forReader(pages.texts.openApi, exchange)),
   );
 }
 
@@ -300,7 +300,7 @@ function serveDocs(exchange: HttpExchange): void {
     'nosniff',
   ];
   withPages(exchange, () =>
-    exchange.respond(200, replica.store.revision, headers, forReader(pages.texts.docs, exchange)),
+    exchange.respond(200, replica.revision, headers, forReader(pages.texts.docs, exchange)),
   );
 }
 
@@ -311,5 +311,5 @@ function withPages({ context: { capacity, pages } }: HttpExchange, respond: () =
 function serveTraffic(exchange: HttpExchange): void {
   expectNoInput(exchange);
   const { clock, replica, traffic } = exchange.context;
-  exchange.respondJson(200, replica.store.revision, JSON.stringify(traffic.report(clock.nowMs())));
+  exchange.respondJson(200, replica.revision, JSON.stringify(traffic.report(clock.nowMs())));
 }

@@ -1,7 +1,6 @@
 /** Reads the changes of a range of revisions for a request, one small page in each turn. */
-import type { StoreReader } from '../../host/api.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
-import type { ChangedItem, Changes } from '../../storage/state/state.ts';
+import type { ChangedItem, Changes, StoreReader } from '../../storage/state/state.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { type Credits, readCredits } from '../keys/authors.ts';
 import { Problem } from '../problem.ts';
@@ -64,7 +63,7 @@ async function readPage<Page>(
 }
 
 export function timeOf(revision: number, { timeline }: StoreReader): Date | undefined {
-  const wallMs = timeline?.wallMsOf(revision);
+  const wallMs = timeline.wallMsOf(revision);
   return wallMs === undefined ? undefined : new Date(wallMs);
 }
 

@@ -1,6 +1,6 @@
 /** `GET /v1/changes`: the revisions that changed a range of keys, newest first, page by page. */
 import { Deadline } from '../../api/admission/deadline.ts';
-import type { StoreReader } from '../../host/api.ts';
+import type { StoreReader } from '../../storage/state/state.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
 import { mayReadSome, withRight } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';
@@ -91,9 +91,9 @@ export function serveChanges(exchange: HttpExchange): void {
   const digest = digestOf([clusterId, 'changes', range.start, range.end, since, limit]);
   const cursor = parseCursor(query.text('cursor'), digest, clusterId);
   expectNoBody(exchange);
-  const begin = (): void =>
-    void sendPage(exchange, { range, since, limit, digest, cursor }).catch((error: unknown) =>
-      failRead(exchange, error),
+  const begin = (store: StoreReader): void =>
+    void sendPage(exchange, store, { range, since, limit, digest, cursor }).catch(
+      (error: unknown) => failRead(exchange, error),
     );
   const room = { bytes: limits.listBytes, deadlineMs: limits.requestMs };
   withRight(exchange, mayReadSome(range), () =>
@@ -101,8 +101,11 @@ export function serveChanges(exchange: HttpExchange): void {
   );
 }
 
-async function sendPage(exchange: HttpExchange, request: ChangesRequest): Promise<void> {
-  const { store } = exchange.context.replica;
+async function sendPage(
+  exchange: HttpExchange,
+  store: StoreReader,
+  request: ChangesRequest,
+): Promise<void> {
   const { cursor, digest, since } = request;
   const { revision } = cursor ?? store;
   if (revision > store.revision) throw restoredSinceCursor();

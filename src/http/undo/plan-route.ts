@@ -4,14 +4,13 @@
  */
 import { ruleText } from '../../api/access/rights.ts';
 import { loadLeases } from '../../api/item-leases.ts';
-import type { StoreReader } from '../../host/api.ts';
 import { deniedRanges, mayReadKey, mayUseLeases, type Rules } from '../../kv/access/rules.ts';
 import { type Item, valueLength } from '../../kv/item.ts';
 import { keyAfter, type KeyRange } from '../../kv/key-range.ts';
 import { livingLease } from '../../kv/leases/lease-draft.ts';
 import { END_OF_KEYS } from '../../kv/system-records.ts';
 import { notice } from '../../notices/notice.ts';
-import type { ChangedItem } from '../../storage/state/state.ts';
+import type { ChangedItem, StoreReader } from '../../storage/state/state.ts';
 import { mayReadSome, withRight } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { mayKnowAuthor } from '../keys/authors.ts';
@@ -84,11 +83,10 @@ interface Undo {
 }
 
 export function serveUndoPlan(exchange: HttpExchange): void {
-  const { limits, replica } = exchange.context;
+  const { limits } = exchange.context;
   const undo = parseUndo(exchange);
   expectNoBody(exchange);
-  const begin = (): void => {
-    const { store } = replica;
+  const begin = (store: StoreReader): void => {
     if (undo.to > store.revision) throw futureRevision(store.revision);
     if (undo.from <= store.oldestRevision) throw compacted(store.oldestRevision);
     void sendPlan(exchange, store, undo).catch((error: unknown) => failRead(exchange, error));
@@ -159,7 +157,7 @@ async function sendPart(
     if (response.destroyed || store !== context.replica.store || caller.hasLostAccess())
       throw notDone('notReady');
     const readable = changes.filter(({ key }) => caller.has((rules) => mayReadKey(rules, key)));
-    const events = readable.map((change) => eventOf(exchange, change, undo));
+    const events = readable.map((change) => eventOf(exchange, store, change, undo));
     const completeUpTo = part === 'freeing' ? window.after : page.upTo;
     const bookmark = JSON.stringify({
       event: 'bookmark',
@@ -215,7 +213,7 @@ async function firstChanges(
     const { before, key } = change;
     const range = { start: key, end: keyAfter(key) };
     const existed =
-      before === undefined && store.index?.get(key)?.isReborn === true
+      before === undefined && store.index.get(key)?.isReborn === true
         ? await settled<number | 'compacted'>((done) => store.count(range, from - 1, done))
         : 0;
     if (existed === 'compacted') throw compacted(store.oldestRevision);
@@ -275,11 +273,15 @@ function mayBeSame({ before, key }: ChangedItem, store: StoreReader): boolean {
   return now !== undefined && before !== undefined && valueLength(now) === valueLength(before);
 }
 
-function eventOf({ caller, context }: HttpExchange, change: ChangedItem, undo: Undo): string {
+function eventOf(
+  { caller, context }: HttpExchange,
+  store: StoreReader,
+  change: ChangedItem,
+  undo: Undo,
+): string {
   const { before, key } = change;
-  const { store } = context.replica;
   const now = store.itemToReplace(key);
-  const latest = store.index?.get(key)?.revision ?? 0;
+  const latest = store.index.get(key)?.revision ?? 0;
   const hasChanged = latest > undo.to || (undo.onlyDeletes && now !== undefined);
   const text = (event: string, more = ''): string =>
     eventText(

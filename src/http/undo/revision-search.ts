@@ -2,7 +2,7 @@
  * Finds the revisions that changed a key range, newest first. The history can only be read
  * forwards, so the search steps back by windows of revisions, whose width adapts to their content.
  */
-import type { StoreReader } from '../../host/api.ts';
+import type { StoreReader } from '../../storage/state/state.ts';
 import { mayReadKey } from '../../kv/access/rules.ts';
 import type { Key } from '../../kv/key.ts';
 import type { HttpExchange } from '../exchange.ts';

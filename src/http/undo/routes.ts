@@ -19,6 +19,7 @@ import { route } from '../router.ts';
 import { CHANGES, serveChanges } from './changes-route.ts';
 import { serveUndoPlan, UNDO_PLAN } from './plan-route.ts';
 import { momentSchema } from './schemas.ts';
+import type { StoreReader } from '../../storage/state/state.ts';
 
 export async function undoRoutes(app: FastifyInstance): Promise<void> {
   app.get('/v1/changes', route(CHANGES, serveChanges));
@@ -65,40 +66,38 @@ function serveMoment(exchange: HttpExchange): void {
   const [one, other] = names.filter((name) => query.has(name));
   if (other !== undefined) throw invalid(other, `cannot be combined with \`${one}\``);
   expectNoBody(exchange);
-  const serve = (found?: DatedRevision): void => {
-    const { oldestRevision, revision: newest, timeline } = replica.store;
+  const serve = (store: StoreReader, found?: DatedRevision): void => {
+    const { oldestRevision, revision: newest, timeline } = store;
     const revision = given ?? Math.min(found?.revision ?? newest, newest);
     if (revision > newest) throw futureRevision(newest);
     if (revision < oldestRevision) throw compacted(oldestRevision);
-    const time = isoTime(found?.wallMs ?? timeline?.wallMsOf(revision));
+    const time = isoTime(found?.wallMs ?? timeline.wallMsOf(revision));
     const { clusterId = '' } = replica.status();
     const clusterTimeMs = Math.floor(replica.clusterTimeMs());
     exchange.respondJson(200, newest, JSON.stringify({ revision, time, clusterId, clusterTimeMs }));
   };
   if ((timeMs ?? agoMs) === undefined) return readLatest(exchange, serve);
-  readWithLeaderClock(exchange, (now) =>
-    serve(revisionAt(exchange, timeMs ?? now.wallMs - (agoMs ?? 0), now)),
+  readWithLeaderClock(exchange, (now, store) =>
+    serve(store, revisionAt(store, timeMs ?? now.wallMs - (agoMs ?? 0), now)),
   );
 }
 
 function revisionAt(
-  { context: { replica } }: HttpExchange,
+  { oldestRevision, timeline }: StoreReader,
   wallMs: number,
   now: LeaderClock,
 ): DatedRevision {
-  const { oldestRevision, timeline } = replica.store;
   if (wallMs > now.wallMs) {
     throw new Problem(
       'future_revision',
       `that time is in the future: it is ${isoTime(now.wallMs)}`,
     );
   }
-  const matches =
-    timeline?.revisionsAt(wallMs, { wallMs: now.wallMs, timeMs: now.clusterMs }) ?? [];
+  const matches = timeline.revisionsAt(wallMs, { wallMs: now.wallMs, timeMs: now.clusterMs });
   const found = matches.find((match) => match.wallMs > 0);
   if (found !== undefined && matches.length > 1) throw ambiguous(wallMs, matches);
   if (found !== undefined) return found;
-  const until = isoTime(timeline?.wallMsOf(oldestRevision + 1));
+  const until = isoTime(timeline.wallMsOf(oldestRevision + 1));
   const detail = `the history has no write from before that time: its oldest revision is ${oldestRevision}${until === undefined ? '' : `, which was current until ${until}`}`;
   throw new Problem('compacted', detail, { extra: { oldestRevision } });
 }

@@ -3,7 +3,7 @@
  * lines of JSON. A client can continue at any replica after the last `id` that it received.
  */
 import type { FastifyInstance } from 'fastify';
-import type { StoreReader } from '../../host/api.ts';
+import type { StoreReader } from '../../storage/state/state.ts';
 import { rangeOfWatched, type Watched } from '../../host/watches/watch-index.ts';
 import { isInRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
@@ -135,7 +135,7 @@ function openWatch(exchange: HttpExchange, watch: WatchRequest): void {
 }
 
 function beginWatch(exchange: HttpExchange, watch: WatchRequest, grant: Granted): void {
-  const oldestRevision = lowestSince(exchange.context.replica.store);
+  const oldestRevision = lowestSince(grant.store);
   const { format, prev, since = grant.revision, watched } = watch;
   if (since > grant.revision) return exchange.refuse(futureRevision(grant.revision));
   if (since < oldestRevision) return exchange.refuse(compacted(oldestRevision));
@@ -202,7 +202,7 @@ function waitUntilReady(exchange: HttpExchange, watch: WatchRequest): void {
           UTF8_TYPES.events,
           ...consistencyHeaders(unreadConsistency(options)),
         ];
-        exchange.respond(200, context.replica.store.revision, headers, ASK_AGAIN);
+        exchange.respond(200, context.replica.revision, headers, ASK_AGAIN);
       }
     },
   });

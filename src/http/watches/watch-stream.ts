@@ -76,7 +76,7 @@ class ChangesOnceReady implements StreamSource {
       else if (this.#options.after > grant.revision) {
         // The start revision is ahead of the store: it is from another cluster or predates a
         // restore.
-        stream.finish(resetText(stream.format, grant.revision, replica.store.oldestRevision));
+        stream.finish(resetText(stream.format, grant.revision, grant.store.oldestRevision));
       } else {
         this.#changes = new WatchedChanges(this.#exchange, this.#options);
         this.#changes.pull(stream);
@@ -187,7 +187,7 @@ class WatchedChanges implements StreamSource, Resumable {
         this.#exchange.context.logger?.error({ err: error }, 'reading watch events failed');
         stream.cut();
       } else if (result.type === 'compacted') {
-        const { revision } = this.#exchange.context.replica.store;
+        const { revision } = this.#exchange.context.replica;
         stream.finish(resetText(stream.format, revision, result.oldestRevision));
       } else {
         this.#take(result.changes, result.isPartial === true, stream);
@@ -258,7 +258,7 @@ class WatchedChanges implements StreamSource, Resumable {
     if (!prefersProgress(this.#exchange)) return resumePointText(format, this.#sentUpTo);
     const { replica } = this.#exchange.context;
     const { clusterId } = replica.status();
-    return bookmarkText(format, this.#sentUpTo, { latest: replica.store.revision, clusterId });
+    return bookmarkText(format, this.#sentUpTo, { latest: replica.revision, clusterId });
   }
 
   /**
@@ -271,7 +271,7 @@ class WatchedChanges implements StreamSource, Resumable {
     const hasAdvanced = upTo > this.#sentUpTo;
     this.#sentUpTo = upTo;
     if (prefersProgress(this.#exchange)) {
-      const latest = this.#exchange.context.replica.store.revision;
+      const latest = this.#exchange.context.replica.revision;
       const elapsedMs = Math.round(performance.now() - this.#beganAtMs);
       return bookmarkText(format, upTo, { latest, elapsedMs });
     }

@@ -104,7 +104,7 @@ const SECURITY = [
 /** Redirects to `ui/`. The URL is relative, so it works behind a proxy that adds a path prefix. */
 function serveRedirect(exchange: HttpExchange): void {
   expectNoBody(exchange);
-  exchange.respond(308, exchange.context.replica.store.revision, ['Location', 'ui/'], '');
+  exchange.respond(308, exchange.context.replica.revision, ['Location', 'ui/'], '');
 }
 
 /** Redirects only browsers from `/`, since a load balancer would count a redirect as healthy. */
@@ -113,7 +113,7 @@ function serveHome(exchange: HttpExchange): void {
     throw notFound('there is no such path: /docs lists all paths, and /ui/ is the web UI');
   }
   expectNoBody(exchange);
-  exchange.respond(302, exchange.context.replica.store.revision, ['Location', 'ui/'], '');
+  exchange.respond(302, exchange.context.replica.revision, ['Location', 'ui/'], '');
 }
 
 function serveFile(exchange: HttpExchange): void {
@@ -144,7 +144,7 @@ function respondWithFile(exchange: HttpExchange, file: WebUiFile): void {
     SANDBOX.test(target.rest) ? SANDBOX_POLICY : policyOf(exchange),
   );
   if (isKnown(exchange.headers.ifNoneMatch, file.tag)) {
-    exchange.respondEmpty(304, context.replica.store.revision, shared);
+    exchange.respondEmpty(304, context.replica.revision, shared);
     return;
   }
   const coding = codingFor(request.headers['accept-encoding']);
@@ -154,7 +154,7 @@ function respondWithFile(exchange: HttpExchange, file: WebUiFile): void {
   if (target.rest === COURSE)
     headers.push('Content-Disposition', 'attachment; filename="paxos.html"');
   file.coded(coding).then(
-    (bytes) => exchange.respond(200, context.replica.store.revision, headers, bytes),
+    (bytes) => exchange.respond(200, context.replica.revision, headers, bytes),
     (error: unknown) => {
       context.logger?.error({ err: error }, 'a file of the web UI could not be compressed');
       exchange.refuse(new Problem('internal', 'the file could not be compressed'));

@@ -120,6 +120,7 @@ export class BackupAge {
   /** Rereads the records from the store. A cache miss loads them in the background. */
   #refresh(): void {
     const { store } = this.#replica;
+    if (store === undefined) return;
     const deferred = store.waiting.writes;
     if (KEYS.every((key) => deferred.has(key) || store.isInMemory(key))) {
       const [last, destinations] = KEYS.map((key) => deferred.get(key) ?? store.item(key));

@@ -1,11 +1,12 @@
 /** Reports how far back undo reaches, and warns if a limit has made that much less than promised. */
-import type { ReplicaApi } from '../../host/api.ts';
 import { type Notice, notice } from '../../notices/notice.ts';
-import type { EarlyCut } from '../../storage/state/state.ts';
+import type { EarlyCut, StoreReader } from '../../storage/state/state.ts';
 import { gauge, type MetricTable, MS_PER_S } from '../metrics/metrics.ts';
 
 interface Source {
-  readonly store: Pick<ReplicaApi['store'], 'timeline' | 'oldestRevision' | 'compactedRevision'>;
+  readonly store:
+    | Pick<StoreReader, 'timeline' | 'oldestRevision' | 'compactedRevision'>
+    | undefined;
 }
 
 /** The warning has no age, because it is logged whenever its text changes. */
@@ -22,8 +23,8 @@ export function historyMetrics(replica: Source): MetricTable {
     synod_history_age_seconds: gauge(
       'Age of the oldest change that can be undone; 0 if there is none, or it has no time.',
       () => {
-        const { oldestRevision, timeline } = replica.store;
-        const wallMs = timeline?.wallMsOf(oldestRevision + 1) ?? Infinity;
+        const { store } = replica;
+        const wallMs = store?.timeline.wallMsOf(store.oldestRevision + 1) ?? Infinity;
         return Math.max(0, Date.now() - wallMs) / MS_PER_S;
       },
     ),
@@ -35,7 +36,8 @@ export function historyMetrics(replica: Source): MetricTable {
 }
 
 function currentCut({ store }: Source): EarlyCut | undefined {
-  const cut = store.timeline?.earlyCut;
-  const isOver = cut && (cut.revision <= store.compactedRevision || cut.untilWallMs <= Date.now());
+  const cut = store?.timeline.earlyCut;
+  const isOver =
+    store && cut && (cut.revision <= store.compactedRevision || cut.untilWallMs <= Date.now());
   return isOver ? undefined : cut;
 }

@@ -5,6 +5,7 @@
  */
 import { assert } from '../../runtime/assert.ts';
 import type { Slot } from '../../paxos/command.ts';
+import type { StoreReader } from '../../storage/state/state.ts';
 import type { Granted, NotDoneReason, ReadGrant, ReadOptions } from '../outcomes.ts';
 import type { BatchTiming } from '../batch-timing.ts';
 import type { Meter } from '../ports.ts';
@@ -23,12 +24,6 @@ export interface ReadRequest {
   readonly settle: (grant: ReadGrant) => void;
 }
 
-/** The store's applied slot and revision. */
-export interface Position {
-  readonly appliedUpTo: Slot;
-  readonly revision: number;
-}
-
 interface Confirmation {
   readonly nonce: number;
   readonly requests: readonly ReadRequest[];
@@ -44,7 +39,7 @@ interface Waiting {
 
 export class PendingReads {
   readonly #ask: (nonce: number, isRetry: boolean) => void;
-  readonly #position: Position;
+  readonly #store: StoreReader;
   readonly #maxReads: number;
   readonly #onLimit: Meter['onLimit'] | undefined;
   readonly #cold: ColdReads<Waiting>;
@@ -57,12 +52,11 @@ export class PendingReads {
   #askedAtMs = 0;
 
   /**
-   * `ask` requests a read index, with nonces that count up from `firstNonce`. `position` must be a
-   * live view of the store's applied slot and revision.
+   * `ask` requests a read index, with nonces that count up from `firstNonce`.
    */
   constructor(options: {
     readonly ask: (nonce: number, isRetry: boolean) => void;
-    readonly position: Position;
+    readonly store: StoreReader;
     readonly loading: Loading;
     readonly timing: Pick<BatchTiming, 'isDue' | 'cut'>;
     readonly firstNonce: number;
@@ -70,9 +64,9 @@ export class PendingReads {
     readonly onLimit?: Meter['onLimit'] | undefined;
   }) {
     this.#ask = options.ask;
-    this.#position = options.position;
+    this.#store = options.store;
     this.#cold = new ColdReads(options.loading, ({ readIndex, request }) =>
-      request.settle(granted(request, readIndex, this.#position)),
+      request.settle(granted(request, readIndex, this.#store)),
     );
     this.#timing = options.timing;
     this.#nonce = options.firstNonce;
@@ -97,10 +91,10 @@ export class PendingReads {
 
   /** Queues a local read, which waits for the store but does not contact the leader. */
   addLocal(request: ReadRequest): void {
-    const { appliedUpTo, revision } = this.#position;
+    const { appliedUpTo, revision } = this.#store;
     const isDue = request.minRevision <= revision;
     if (isDue && !this.#cold.isCold(request)) {
-      request.settle(granted(request, appliedUpTo, this.#position));
+      request.settle(granted(request, appliedUpTo, this.#store));
     } else if (this.size >= this.#maxReads) {
       this.#refuseOverloaded(request);
     } else if (isDue) {
@@ -112,7 +106,7 @@ export class PendingReads {
 
   /** Queues a read whose index is from this replica's lease. */
   addLeased(request: ReadRequest, readIndex: Slot, nowMs: number): void {
-    if (readIndex <= this.#position.appliedUpTo) this.addLocal(request);
+    if (readIndex <= this.#store.appliedUpTo) this.addLocal(request);
     else if (this.size >= this.#maxReads) this.#refuseOverloaded(request);
     else this.#waiting.push({ request, readIndex, leasedAtMs: nowMs });
   }
@@ -184,7 +178,7 @@ export class PendingReads {
   /** Grants the reads that were waiting for the store to reach its new position. */
   applied(): void {
     if (this.#waiting.length === 0) return;
-    const { appliedUpTo, revision } = this.#position;
+    const { appliedUpTo, revision } = this.#store;
     const due: Waiting[] = [];
     const left: Waiting[] = [];
     for (const waiting of this.#waiting) {
@@ -194,7 +188,7 @@ export class PendingReads {
     this.#waiting = left;
     for (const { request, readIndex } of due) {
       if (this.#cold.isCold(request)) this.#cold.add({ request, readIndex });
-      else request.settle(granted(request, readIndex, this.#position));
+      else request.settle(granted(request, readIndex, this.#store));
     }
   }
 
@@ -222,10 +216,10 @@ export class PendingReads {
   }
 }
 
-function granted(request: ReadRequest, readIndex: Slot, position: Position): Granted {
+function granted(request: ReadRequest, readIndex: Slot, store: StoreReader): Granted {
   const { consistency, minRevision } = request;
-  const { appliedUpTo, revision } = position;
+  const { appliedUpTo, revision } = store;
   assert(readIndex <= appliedUpTo, 'I15: a read waits until its index is applied');
   assert(minRevision <= revision, 'I15: a read waits for the revision that it names');
-  return { type: 'granted', consistency, readIndex, revision, stalenessMs: 0 };
+  return { type: 'granted', consistency, readIndex, revision, store, stalenessMs: 0 };
 }

@@ -153,6 +153,15 @@ export interface State {
   openScrub(watchScan?: WatchScan): ScrubPass | undefined;
 }
 
+/**
+ * What clients may do with the state. `item` may block on disk I/O, unless the read that was granted
+ * has named the key, or `isInMemory` is true for it.
+ */
+export type StoreReader = Omit<
+  State,
+  'onDamage' | 'apply' | 'applySteps' | 'flush' | 'openView' | 'openScrub'
+>;
+
 /** One scrub pass, which verifies the whole durable state incrementally. */
 export interface ScrubPass {
   /** Verifies about `maxBytes` more. Fails with `DamagedStateError` on damaged or missing data. */

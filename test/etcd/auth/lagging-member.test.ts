@@ -37,7 +37,7 @@ async function behind<T>(lag: Lag, request: (port: ServedPort) => Promise<T>): P
   time.runs = false;
   for (const operation of lag.applied) order(operation);
   cluster.runMs(500);
-  const { revision } = follower.store;
+  const { revision } = follower;
   cluster.network.cut([[cluster.leader, id]]);
   for (const operation of lag.unapplied) order(operation);
   cluster.network.cut([]);
@@ -46,7 +46,7 @@ async function behind<T>(lag: Lag, request: (port: ServedPort) => Promise<T>): P
   const result = request(port).finally(() => (isOver = true));
   result.catch(() => {});
   await until(() => isOver || asked.some(({ mock }) => mock.calls.length > 0));
-  expect(follower.store.revision).toBe(revision);
+  expect(follower.revision).toBe(revision);
   time.runs = true;
   return result;
 }

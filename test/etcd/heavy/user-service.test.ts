@@ -136,7 +136,7 @@ test('only a right that a call needs ends it', async () => {
   const [name, first, second] = [bytes('a'), await leaseOf(), await leaseOf()];
   const { header, key } = await ask('Lock', { name, lease: first }, web);
   const waiting = ask('Lock', { name, lease: second }, web);
-  await until(() => cluster.host(id).store.revision > (header?.revision ?? 0));
+  await until(() => cluster.host(id).revision > (header?.revision ?? 0));
   const watch = await post('/v3/watch', '{"create_request":{"key":"YQ=="}}', web);
   await ask('RoleGrantPermission', { name: 'web', perm: { permType: READ, ...at('y') } }, root);
   await ask('RoleRevokePermission', { role: 'web', ...at('x') }, root);

@@ -191,7 +191,7 @@ function sorts(count: number): Request<'Txn'> {
 test('a long read ends at `requestMs` or at the deadline of its client; a modest one may be slow', async () => {
   const port = await servePort({ limits: { rangeBytes: 500_000 } });
   await fill(port, 600);
-  const { store } = port.cluster.host(port.id);
+  const store = port.cluster.store(port.id);
   const page = store.page.bind(store);
   const pages = vi.spyOn(store, 'page').mockImplementation((...read) => {
     port.time.ms += 3000;
@@ -230,7 +230,7 @@ test('a read that waits for memory does not hold its value', async () => {
   await port.put('k', 'x'.repeat(BIG_BYTES));
   const { memory } = port.capacity;
   // As if the cache were large enough for the value.
-  vi.spyOn(port.cluster.host(port.id).store, 'isInMemory').mockReturnValue(true);
+  vi.spyOn(port.cluster.store(port.id), 'isInMemory').mockReturnValue(true);
   vi.spyOn(memory, 'admits').mockReturnValue(false);
   const waits = vi.spyOn(memory, 'wait');
   const send = clientOf(port);

@@ -45,7 +45,7 @@ describe('a lock', () => {
     const world = new ServiceWorld();
     const at = world.follower;
     const all = Array.from({ length: 12 }, (_, one) => lock(world, world.grant(99 - one), { at }));
-    const pages = vi.spyOn(world.cluster.host(at).store, 'page');
+    const pages = vi.spyOn(world.cluster.store(at), 'page');
     world.write({ type: 'leaseRevoke', lease: 98 });
     for (const key of ['job/63', 'job/61']) unlock(world, key);
     lock(world, world.grant(1), { at });
@@ -85,7 +85,7 @@ describe('a lock', () => {
     world.settle();
     world.begin('Lock', { name, lease }, { timeoutMs: 1 }).call.abandon();
     world.settle();
-    expect(world.cluster.host(world.follower).store.revision).toBe(4);
+    expect(world.cluster.host(world.follower).revision).toBe(4);
     expect(world.item('job/1')).toBeUndefined();
   });
 
@@ -127,7 +127,7 @@ describe('a lock', () => {
     const world = new ServiceWorld({ isGuarded: true });
     const leases = { allow: 'write', leases: true } as const;
     const token = world.createToken('worker', [leases, { allow: 'write', keys: 'job/' }]);
-    const { store } = world.cluster.host(world.follower);
+    const store = world.cluster.store(world.follower);
     const { revision } = store;
     const requests = [
       { name, lease: 9 },

@@ -485,7 +485,7 @@ describe('a quiet watch', () => {
     const world = new ServiceWorld({ history: limits });
     const stream = watch(world, [request]);
     outlastHistory(world);
-    expect(world.cluster.host(world.cluster.leader).store.oldestRevision).toBeGreaterThan(5);
+    expect(world.cluster.store(world.cluster.leader).oldestRevision).toBeGreaterThan(5);
     expect(stream.responses).toHaveLength(1);
     const resumed = resume(world, stream, request);
     const revision = world.put('q');
@@ -576,7 +576,7 @@ describe('a quiet watch', () => {
     stream.call.abandon();
     const revision = world.put('q');
     world.settle();
-    expect(world.cluster.host(world.cluster.leader).store.oldestRevision).toBe(3);
+    expect(world.cluster.store(world.cluster.leader).oldestRevision).toBe(3);
     expect(eventsOf(resume(world, stream, create('q', 'r')))).toEqual([`q@${revision}`]);
   });
 });

@@ -63,7 +63,7 @@ describe('a replica that lacks trimmed slots', () => {
     world.replica(away).start();
     world.until(() => world.replica(away).host?.replica?.store.base !== 0, 'a snapshot', 20_000);
     world.until(() => isLevel(world), 'a common state', 20_000);
-    const { store } = world.host(away);
+    const store = world.store(away);
     expect(new TextDecoder().decode(store.item('k7')?.value)).toBe('value 7');
     writeSome(world, 5, 100);
     world.until(() => isLevel(world), 'a common state');
@@ -114,23 +114,22 @@ describe('a replica that lacks trimmed slots', () => {
     expect(['applied', 'notApplied', 'unknown']).toContain(world.answered(write)[0]?.type);
   });
 
-  test('does not end a list that a client is reading while it restarts', () => {
+  test('offers clients no state while it restarts', () => {
     const world = worldOf();
     const away = leftBehind(world);
     world.replica(away).start();
-    const pages: unknown[] = [];
+    const stores: unknown[] = [];
     world.until(
       () => {
         const host = world.replica(away).host;
         if (host === undefined || host.replica !== undefined) return false;
-        const query = { start: '', end: undefined, revision: 3, limit: 9, maxBytes: 99 };
-        host.store.page(query, (_error, page) => pages.push(page));
+        stores.push(host.store);
         return (host.status().reasons[0] ?? '').includes('restarting');
       },
       'an install',
       20_000,
     );
-    expect(pages.at(-1)).toEqual({ type: 'ahead', revision: 0 });
+    expect(new Set(stores)).toEqual(new Set([undefined]));
   });
 
   test('continues a transfer after a crash', () => {
@@ -277,7 +276,7 @@ describe('a sender', () => {
   function ask(world: CalmWorld, from: number, change: Partial<SnapshotRequest> = {}) {
     const answers: (SnapshotResponse | undefined)[] = [];
     const { leader } = world;
-    world.host(leader).serveSnapshot(from, { ...request, ...change }, (answer) => {
+    world.host(leader).peers.serveSnapshot(from, { ...request, ...change }, (answer) => {
       answers.push(answer);
     });
     world.until(() => answers.length > 0, 'a response');
@@ -331,7 +330,7 @@ describe('a sender', () => {
     const { leader } = world;
     world.runMs(1_000);
     const read = vi.spyOn(world.replica(leader).disk.state.files, 'read');
-    world.host(leader).serveSnapshot(world.followers[0] ?? 0, request, () => undefined);
+    world.host(leader).peers.serveSnapshot(world.followers[0] ?? 0, request, () => undefined);
     // Unlike a real disk, a simulated one that hangs would also hold up the turn before the read.
     world.until(() => read.mock.calls.length > 0, 'a read of a segment');
     world.replica(leader).hangDisk(Number.POSITIVE_INFINITY);

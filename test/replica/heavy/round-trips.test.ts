@@ -52,7 +52,7 @@ describe('with three replicas', () => {
       return world.read(follower);
     };
     expect(delaysOf(world, readBehindWrite)).toBe(2);
-    expect(world.host(follower).store.revision).toBe(1);
+    expect(world.host(follower).revision).toBe(1);
   });
 });
 
@@ -117,7 +117,7 @@ describe('a follower with watchers learns from the votes', () => {
     world.runMs(100);
     world.write(leader, put('a'));
     world.runMs(1.5 * DELAY_MS);
-    expect([leader, follower].map((id) => world.host(id).store.revision)).toEqual([0, 1]);
+    expect([leader, follower].map((id) => world.host(id).revision)).toEqual([0, 1]);
   });
 
   test.each(['leaseReads', 'a lease of its own'])('not if the leader reads by %s', (kind) => {
@@ -137,7 +137,7 @@ describe('a follower with watchers learns from the votes', () => {
     world.network.cut(world.followers.map((id) => [id, leader]));
     world.write(leader, put('a'));
     world.answered(next());
-    expect(world.host(leader).store.revision).toBe(0);
+    expect(world.host(leader).revision).toBe(0);
     world.network.cut([]);
     const reads = world.answered(...ids.map((id) => world.read(id)));
     expect(reads).toMatchObject(ids.map(() => ({ type: 'granted', revision: 1 })));
@@ -177,7 +177,7 @@ test('a local read needs no heartbeat for a slot that was announced only to othe
   world.network.link(leader, follower).mutedType = 'heartbeat';
   world.answered(world.write(leader, put('a')));
   world.runMs(1.5 * DELAY_MS);
-  expect([follower, other].map((id) => world.host(id).store.revision)).toEqual([0, 1]);
+  expect([follower, other].map((id) => world.host(id).revision)).toEqual([0, 1]);
   const read = world.read(follower, { consistency: 'local', minRevision: 1 });
   world.runMs(2.5 * DELAY_MS);
   expect(read.answers).toMatchObject([{ type: 'granted', revision: 1 }]);
@@ -276,7 +276,7 @@ test("a follower whose disk hangs responds with the leader's result", () => {
 test('a lease read sees a write that only a follower knows to be chosen', () => {
   const { follower, leader, world } = start(3, 300);
   world.answered(world.write(follower, put('a')));
-  expect(world.host(leader).store.revision).toBe(0);
+  expect(world.host(leader).revision).toBe(0);
   expect(world.host(leader).replica?.requests.readLease.isHeld).toBe(true);
   const read = world.read(leader, { consistency: 'lease' });
   expect(world.answered(read)).toMatchObject([{ type: 'granted', revision: 1 }]);

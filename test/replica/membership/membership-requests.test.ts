@@ -103,7 +103,7 @@ describe('a replica that is added', () => {
     written(world, world.leader, 'without');
     world.replica(4).start();
     ready(world, 4);
-    world.until(() => world.host(4).store.item('without') !== undefined, 'what it missed');
+    world.until(() => world.host(4).store?.item('without') !== undefined, 'what it missed');
     expect(world.host(4).status().epoch).toBe(3);
   });
 
@@ -231,7 +231,7 @@ describe('a replica that is replaced', () => {
     expect(ordered(world, replaceOf(out, out), { at })).toMatchObject({ type: 'changed' });
     becomes(world, ['1 voter', '2 voter', '3 voter']);
     ready(world, out);
-    expect(world.host(out).store.item('before')).toBeDefined();
+    expect(world.store(out).item('before')).toBeDefined();
   });
 });
 

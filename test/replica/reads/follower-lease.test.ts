@@ -51,7 +51,7 @@ test('a read whose slot stays open asks the leader, and says so', () => {
 
 test('a slot that waits for a holder reaches no watch and no peer that catches up', () => {
   const { follower, leader, other, world } = start();
-  const from = world.host(leader).store.appliedUpTo + 1;
+  const from = world.store(leader).appliedUpTo + 1;
   const seen: unknown[] = [];
   const watched = { type: 'key', key: 'a' } as const;
   const watch = world.host(follower).watch({ watched, after: 1, withBefore: false });

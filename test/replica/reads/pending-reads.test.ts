@@ -1,5 +1,6 @@
 /** Reads that wait for an index and then for the store. Each one ends exactly once. */
 import { describe, expect, test } from 'vitest';
+import { fakeStore } from '../../support/fake-store.ts';
 import type { ReadGrant } from '../../../src/replica/outcomes.ts';
 import type { Loading } from '../../../src/replica/reads/cold-reads.ts';
 import { type ReadRequest, PendingReads } from '../../../src/replica/reads/pending-reads.ts';
@@ -14,7 +15,7 @@ class Bench {
   readonly #steps: (() => void)[] = [];
 
   constructor(maxReads = 100) {
-    const { position } = this;
+    const store = fakeStore(this.position);
     const ask = (nonce: number): unknown => this.asked.push(nonce);
     const loading: Loading = {
       store: {
@@ -25,7 +26,7 @@ class Bench {
       loop: { post: (step) => this.#steps.push(step), fail: (error) => this.failures.push(error) },
     };
     const timing = { isDue: () => true, cut: () => undefined };
-    this.reads = new PendingReads({ ask, position, loading, timing, firstNonce: 1_000, maxReads });
+    this.reads = new PendingReads({ ask, store, loading, timing, firstNonce: 1_000, maxReads });
   }
 
   turn(): void {

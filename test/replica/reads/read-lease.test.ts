@@ -65,7 +65,7 @@ test('a lease read is linearizable at a follower, or if leases are off', () => {
 test('a lease read waits for a minimum revision that does not exist yet', () => {
   const world = start();
   const { leader } = world;
-  const next = world.host(leader).store.revision + 1;
+  const next = world.host(leader).revision + 1;
   const pending = world.read(leader, { consistency: 'lease', minRevision: next });
   expect(pending.answers).toEqual([]);
   world.answered(world.write(leader, put('a')));

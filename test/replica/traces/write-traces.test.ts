@@ -170,7 +170,7 @@ test('slots that a leader asks to trace but never proposes are forgotten', () =>
   const { ballot, chosenUpTo } = world.host(world.leader).status();
   for (let ahead = 1; ahead <= 50; ahead += 1) {
     const ask = { type: 'trace', ballot, slot: chosenUpTo + ahead } as const;
-    world.host(follower).onMessage(world.leader, ask, { sequence: 0, witnessed: 0 });
+    world.host(follower).peers.onMessage(world.leader, ask, { sequence: 0, witnessed: 0 });
   }
   for (let left = 50; left > 0; left -= 1) world.answered(world.write(world.leader, put('a')));
   world.runMs(500);

@@ -27,7 +27,7 @@ function expiring(key: string, ttlMs: number): Operation {
 }
 
 function has(world: CalmWorld, at: number, key: string): boolean {
-  return world.host(at).store.item(key) !== undefined;
+  return world.store(at).item(key) !== undefined;
 }
 
 function cutOff(world: CalmWorld, id: number): void {
@@ -71,9 +71,9 @@ describe('an idle cluster', () => {
     const world = new CalmWorld(3).start();
     answer(world, world.leader, expiring('a', 300));
     world.runMs(1_000);
-    const before = world.host(1).store.appliedUpTo;
+    const before = world.store(1).appliedUpTo;
     world.runMs(130_000);
-    expect(world.host(1).store.appliedUpTo).toBe(before);
+    expect(world.store(1).appliedUpTo).toBe(before);
   });
 });
 
@@ -91,9 +91,9 @@ describe('a key with a TTL', () => {
     const world = new CalmWorld(3).start();
     for (let key = 0; key < 300; key += 1) world.write(world.leader, expiring(`k${key}`, 500));
     world.until(() => has(world, 1, 'k299'), 'all keys');
-    const before = world.host(1).store.revision;
+    const before = world.host(1).revision;
     world.until(() => !has(world, 1, 'k299') && !has(world, 1, 'k0'), 'no key');
-    expect(world.host(1).store.revision - before).toBeLessThanOrEqual(3);
+    expect(world.host(1).revision - before).toBeLessThanOrEqual(3);
   });
 
   test('stays while its lease is renewed at any replica', () => {

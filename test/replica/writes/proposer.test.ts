@@ -93,7 +93,7 @@ describe('at a follower', () => {
     if (forward === undefined) throw new Error('nothing was forwarded');
     const { size } = world.ghost.chosen;
     const again = (): void =>
-      world.host(forward.to).onMessage(follower, forward.message, NO_KNOWN_WRITES);
+      world.host(forward.to).peers.onMessage(follower, forward.message, NO_KNOWN_WRITES);
     again();
     world.runMs(50);
     again();
@@ -114,7 +114,8 @@ describe('at a follower', () => {
     );
     world.runMs(300);
     const { size } = world.ghost.chosen;
-    for (const { host } of world.replicas) host?.onMessage(3, forward.message, NO_KNOWN_WRITES);
+    for (const { host } of world.replicas)
+      host?.peers.onMessage(3, forward.message, NO_KNOWN_WRITES);
     world.runMs(300);
     expect(world.ghost.chosen.size).toBe(size);
   });

@@ -30,7 +30,7 @@ function forwards(world: CalmWorld): Forward[] {
 
 function countAt(world: CalmWorld, id: ReplicaId): string {
   world.runMs(1_000);
-  return new TextDecoder().decode(world.host(id).store.item('n')?.value);
+  return new TextDecoder().decode(world.store(id).item('n')?.value);
 }
 
 const FAILURES = {
@@ -158,7 +158,7 @@ describe('a forward', () => {
     const refuse = (from: ReplicaId, round: number): void => {
       const stamp = { epoch, ballot: { ...ballot, round } };
       const message: PeerMessage = { type: 'forwarded', id, outcome, stamp };
-      world.host(follower).onMessage(from, message, NO_KNOWN_WRITES);
+      world.host(follower).peers.onMessage(from, message, NO_KNOWN_WRITES);
     };
     refuse(leader, ballot.round - 1);
     refuse(other, ballot.round);

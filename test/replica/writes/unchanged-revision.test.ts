@@ -23,14 +23,14 @@ function answer(world: CalmWorld, key: string, operation: Operation): CommandAns
 }
 
 function revisions(world: CalmWorld): number[] {
-  return world.replicas.map(({ host }) => host?.store.revision ?? -1);
+  return world.replicas.map(({ host }) => host?.revision ?? -1);
 }
 
 describe('a command that changes no key', () => {
   test('a delete that finds nothing makes no revision, and gets the same answer when repeated', () => {
     const world = new CalmWorld(3).start();
     expect(answer(world, 'a', REMOVE)).toEqual({ type: 'absent', revision: 0 });
-    expect(world.host(world.leader).store.revision).toBe(0);
+    expect(world.host(world.leader).revision).toBe(0);
     const [outcome] = world.answered(world.write(world.leader, put('absent')));
     expect(outcome).toMatchObject({ answer: { revision: 1 } });
     expect(answer(world, 'a', REMOVE)).toMatchObject({ type: 'replayed', revision: 1 });
@@ -73,9 +73,9 @@ describe('a command that changes no key', () => {
   test('after enough such answers, one revision stores them all', () => {
     const world = new CalmWorld(1).start();
     for (let at = 0; at < MAX_DEFERRED_ANSWERS; at += 1) answer(world, `k${at}`, REMOVE);
-    expect(world.host(1).store.revision).toBe(0);
+    expect(world.host(1).revision).toBe(0);
     answer(world, 'one more', REMOVE);
-    expect(world.host(1).store.revision).toBe(1);
+    expect(world.host(1).revision).toBe(1);
     expect(answer(world, 'k0', REMOVE)).toMatchObject({ type: 'replayed' });
   });
 });

@@ -56,8 +56,8 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
     mutations: [
       {
         file: 'host/watches/watches.ts',
-        find: 'options.after >= compactedRevision - 1',
-        replace: 'options.after >= compactedRevision - 2',
+        find: 'options.after < store.compactedRevision - 1',
+        replace: 'options.after < store.compactedRevision - 2',
       },
     ],
     plan: { ...NESTED_TRANSACTIONS, watchers: 6 },

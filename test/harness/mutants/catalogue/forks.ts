@@ -83,7 +83,7 @@ export const FORKS: readonly Mutant[] = [
     expected: ['L1'],
     mutations: [
       {
-        file: 'host/host.ts',
+        file: 'host/peer-handlers.ts',
         find: 'return { ...NO_KNOWN_WRITES, history };',
         replace: 'return { ...NO_KNOWN_WRITES, history: undefined };',
       },

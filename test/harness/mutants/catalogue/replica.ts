@@ -310,7 +310,7 @@ export const REPLICA: readonly Mutant[] = [
     title: 'a replica that lost its state only asks the peers that it knew at first',
     expected: ['L5'],
     mutations: [
-      { file: 'host/host.ts', find: '        this.#missedEpochs.tick();\n', replace: '' },
+      { file: 'host/peer-handlers.ts', find: '        this.#missedEpochs.tick();\n', replace: '' },
     ],
     plan: { directed: 'peersRejoined' },
     hints: [1],

@@ -146,14 +146,15 @@ export class BackupProcess {
   async #log(from: Slot): ReturnType<Feed['log']> {
     const file = await this.#call<Buffer | 'compacted'>((replica, done) => {
       replica.leaderClock(DEADLINE_MS, (clock) => {
-        if (clock === undefined) return done(undefined);
+        const { store } = replica;
+        if (clock === undefined || store === undefined) return done(undefined);
         const readLog: Parameters<typeof readBackupLog>[0]['readLog'] = (range, take) =>
           replica.logEntries(range, (result) => {
             if (result.type === 'entries') take(result.entries);
             else done(result.type === 'compacted' ? result.type : undefined);
           });
         readBackupLog(
-          { replica, clock, from, maxBytes: this.#world.troubles.logBytes, readLog },
+          { replica, store, clock, from, maxBytes: this.#world.troubles.logBytes, readLog },
           done,
         );
       });

@@ -2,7 +2,6 @@
  * The calls of all clients. Each is sent to a replica, and its answer is compared with the model,
  * recorded for the history, and added to the trace.
  */
-import type { StoreReader } from '../../../../src/host/api.ts';
 import type { IdempotencyKey } from '../../../../src/kv/idempotency.ts';
 import type { Item } from '../../../../src/kv/item.ts';
 import type { Fence } from '../../../../src/kv/leases/lease-operations.ts';
@@ -15,7 +14,7 @@ import type {
   ReadOptions,
   WriteOutcome,
 } from '../../../../src/replica/outcomes.ts';
-import type { PageQuery } from '../../../../src/storage/state/state.ts';
+import type { PageQuery, StoreReader } from '../../../../src/storage/state/state.ts';
 import type { Ghost } from '../ghost/ghost.ts';
 import { check, violate } from '../ghost/invariant.ts';
 import { pageAnswered, readAnswered, writeAnswered } from '../probes/client-probes.ts';
@@ -148,7 +147,7 @@ export class Calls {
     if (host === undefined) throw new Error(`replica ${at.id} is down`);
     const invoked = this.#nextEvent();
     const before = this.reads.acknowledged;
-    const shown = host.store.revision;
+    const shown = host.revision;
     const operation = this.#begin(request, () => `${consistency} read of ${key}`);
     const removal = new RemovalCheck(at, this.#options.ghost, this.#options.probes);
     const ended = this.patient.begin(at, deadlineMs);
@@ -165,8 +164,7 @@ export class Calls {
         seen(undefined);
         return;
       }
-      const { store } = host;
-      const { revision } = grant;
+      const { revision, store } = grant;
       if (revision < minRevision) {
         violate('I15: a read waits for its minimum revision', `${revision} at replica ${at.id}`);
       }

@@ -3,12 +3,11 @@
  * goes back during one life of a replica, and is no older than it says. And every read returns what
  * the model holds at the granted revision.
  */
-import type { StoreReader } from '../../../../src/host/api.ts';
 import type { Item } from '../../../../src/kv/item.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { Slot } from '../../../../src/paxos/command.ts';
 import type { Granted, WriteOutcome } from '../../../../src/replica/outcomes.ts';
-import type { Page, PageQuery } from '../../../../src/storage/state/state.ts';
+import type { Page, PageQuery, StoreReader } from '../../../../src/storage/state/state.ts';
 import type { Ghost } from '../ghost/ghost.ts';
 import { violate } from '../ghost/invariant.ts';
 import type { Plan } from '../plan/plan.ts';

@@ -118,11 +118,11 @@ export const SHRINKING_PROMISE: DirectedWorld = {
     director.wait(2 * plan.limits.tickMs);
     former.crash('kill');
     director.mute(undefined);
-    const onMessage = host.onMessage.bind(host);
-    host.onMessage = (from, message, known) => {
+    const onMessage = host.peers.onMessage.bind(host);
+    host.peers.onMessage = (from, message, known) => {
       if (message.type !== 'promise' || message.part !== 1) return onMessage(from, message, known);
-      host.onMessage = onMessage;
-      acceptor.host?.onMessage(former.id, late, NO_KNOWN_WRITES);
+      host.peers.onMessage = onMessage;
+      acceptor.host?.peers.onMessage(former.id, late, NO_KNOWN_WRITES);
     };
     network.link(acceptor.id, candidate.id).mutedType = 'checkCampaign';
     partitions.mend();

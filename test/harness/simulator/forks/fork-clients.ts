@@ -60,7 +60,7 @@ export class ForkClients {
   watch({ host, id }: SimulatedReplica): void {
     if (!has(this.#world.plan, 'watches') || host?.replica === undefined) return;
     const watched = { type: 'prefix', prefix: '' } as const;
-    const watch = host.watch({ watched, after: host.store.revision, withBefore: false });
+    const watch = host.watch({ watched, after: host.revision, withBefore: false });
     const seen = new Set<string>();
     const pull = (): void =>
       watch.pull((error, result) => {

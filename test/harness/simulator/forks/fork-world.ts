@@ -115,7 +115,7 @@ export class ForkWorld {
     for (const replica of side) replica.crash();
     for (const replica of side) replica.start();
     const leader = this.#director.elect(side);
-    const slot = leader.host?.store.appliedUpTo ?? 0;
+    const slot = leader.host?.replica?.store.appliedUpTo ?? 0;
     for (let left = this.#random.pick([1, 1, 2, 4]); left > 0; left -= 1) {
       this.#clients.write(leader, putOf('brief'));
       this.#director.wait(this.#random.between(1, 3));
@@ -130,7 +130,7 @@ export class ForkWorld {
   #writeOnce(side: Replicas): number {
     for (const replica of side) replica.heal();
     this.#writeAtLast(side, putOf(FIRST));
-    const slot = this.#settle(side).host?.store.appliedUpTo ?? 0;
+    const slot = this.#settle(side).host?.replica?.store.appliedUpTo ?? 0;
     const isDurable = ({ host }: SimulatedReplica): boolean =>
       (host?.replica?.settledUpTo() ?? 0) >= slot;
     this.#director.until('the votes are durable', () => side.every(isDurable));
@@ -173,14 +173,14 @@ export class ForkWorld {
       else if (this.#order(side, drawMove(random, leader.id))) probes.reached('orderedMove');
       leader.start();
     }
-    const revision = this.#settle(side).host?.store.revision ?? 0;
+    const revision = this.#settle(side).host?.revision ?? 0;
     if (key === SECOND) probes.reached('forkUnderWay');
     for (const replica of side) this.#clients.watch(replica);
     for (const one of this.#clients.operationsOf(key, revision)) this.#writeAtLast(side, one);
     // The last write makes every log record that the one before it is chosen.
     for (let left = random.pick([2, 2, 3, 12]); left > 0; left -= 1)
       this.#writeAtLast(side, putOf(key));
-    return this.#settle(side).host?.store.appliedUpTo ?? 0;
+    return this.#settle(side).host?.replica?.store.appliedUpTo ?? 0;
   }
 
   /** Returns whether the members have changed. */
@@ -272,7 +272,7 @@ export class ForkWorld {
     this.#writeAtLast(members, putOf('last'));
     this.#settle(members);
     for (const { host, id } of members) {
-      const lost = this.#acknowledged.filter((key) => host?.store.item(key) === undefined);
+      const lost = this.#acknowledged.filter((key) => host?.replica?.store.item(key) === undefined);
       check(lost.length === 0, "I31: the majority's history continues", `${id}: ${lost.join()}`);
       if (host !== undefined) this.#clients.checkForgotten(host);
     }
@@ -286,7 +286,7 @@ export class ForkWorld {
       const leader = side.find(isLeading);
       const isSame =
         haveAppliedTheSame(side) &&
-        side.every(({ host }) => host?.store.hash === leader?.host?.store.hash);
+        side.every(({ host }) => host?.replica?.store.hash === leader?.host?.replica?.store.hash);
       if (leader !== undefined && isSame && side.every(isReady)) return leader;
       this.#director.wait(POLL_MS);
     }

@@ -41,7 +41,7 @@ export class Audits {
   /** Asks for slots above the applied ones, which are answered from memory immediately. */
   #askAbove(id: ReplicaId, host: Host): void {
     const from = 1 + (host.replica?.core.learner.appliedUpTo ?? 0);
-    host.serveChosen({ epoch: EPOCH, from, maxBytes: MAX_BYTES }, (answer) => {
+    host.peers.serveChosen({ epoch: EPOCH, from, maxBytes: MAX_BYTES }, (answer) => {
       this.#options.ghost.served(id, proposalsOf(answer));
     });
   }
@@ -59,7 +59,7 @@ export class Audits {
     this.#asked.add(host);
     time.after(0, () => {
       this.#askAbove(id, host);
-      host.serveChosen({ epoch: EPOCH, from: slot, maxBytes: MAX_BYTES }, (answer) => {
+      host.peers.serveChosen({ epoch: EPOCH, from: slot, maxBytes: MAX_BYTES }, (answer) => {
         this.#asked.delete(host);
         ghost.served(id, proposalsOf(answer));
       });

@@ -129,8 +129,8 @@ export class SimulatedReplica {
     const self = { replicaId: id, incarnation: this.directory.incarnation };
     const directory = new PeerDirectory(
       self,
-      (peer, type) => host.knownWritesFor(peer, type),
-      () => host.isLost(),
+      (peer, type) => host.peers.knownWritesFor(peer, type),
+      () => host.peers.isLost(),
     );
     const host = new Host(this.#hostOptions(processor, directory));
     this.#processor = processor;
@@ -139,7 +139,7 @@ export class SimulatedReplica {
     this.#record('boot', `life ${this.#boots}`);
     directory.setPeers(this.#options.members);
     const released = readerOf(this.version);
-    network.attach(id, { ...self, directory, handlers: host, process: processor, released });
+    network.attach(id, { ...self, directory, handlers: host.peers, process: processor, released });
     processor.take(() => host.start());
   }
 

@@ -1,11 +1,10 @@
 /** The clients' answers are compared with the log, the model and each other (I14, I15, I16). */
-import { NO_TIMERS } from '../../../../../src/kv/leases/lease-timers.ts';
-import { NO_DEFERRED_WRITES } from '../../../../../src/kv/deferred-writes.ts';
+import { fakeStore } from '../../../../support/fake-store.ts';
 import { DEFAULT_LEASE_LIMITS } from '../../../../../src/kv/leases/lease-operations.ts';
 import { DEFAULT_IDEMPOTENCY_LIMITS } from '../../../../../src/kv/idempotency.ts';
 import { describe, expect, test } from 'vitest';
 import type { Operation, Put } from '../../../../../src/kv/operation.ts';
-import type { StoreReader } from '../../../../../src/host/api.ts';
+import type { StoreReader } from '../../../../../src/storage/state/state.ts';
 import type { Granted, WriteOutcome } from '../../../../../src/replica/outcomes.ts';
 import { Histories } from '../../clients/histories.ts';
 import { AgeCheck, Reads } from '../../clients/reads.ts';
@@ -128,37 +127,23 @@ describe('I14: at the end', () => {
 });
 
 function granted(readIndex: number, revision: number): Granted {
-  return { type: 'granted', consistency: 'linearizable', readIndex, revision, stalenessMs: 0 };
+  return {
+    type: 'granted',
+    consistency: 'linearizable',
+    readIndex,
+    revision,
+    store: storeAt(revision),
+    stalenessMs: 0,
+  };
 }
 
-const storeAt = (revision: number, number?: number): StoreReader => ({
-  revision,
-  oldestRevision: 0,
-  compactedRevision: 0,
-  appliedUpTo: 0,
-  hash: '',
-  waiting: NO_DEFERRED_WRITES,
-  flushedRevision: 0,
-  agingRevision: () => 0,
-  itemToReplace: () => undefined,
-  isInMemory: () => true,
-  load: (_keys, done) => done(undefined),
-  count: (_range, _revision, done) => done(undefined, 0),
-  item: () =>
+function storeAt(revision: number, number?: number): StoreReader {
+  const item = () =>
     number === undefined
       ? undefined
-      : {
-          ...markedContent(number, 3),
-          createRevision: 1,
-          revision: 1,
-          version: 1,
-        },
-  page: () => undefined,
-  changes: () => undefined,
-  keyHistory: () => undefined,
-  authors: () => undefined,
-  timers: NO_TIMERS,
-});
+      : { ...markedContent(number, 3), createRevision: 1, revision: 1, version: 1 };
+  return fakeStore({ revision, item });
+}
 
 const AGES = new AgeCheck({ nowMs: () => 0 }, { clockDrift: 0, standstillEveryMs: 0 });
 
