@@ -1,15 +1,12 @@
 /** Range deletes and new quotas at their real limits, with real replicas. */
-import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { connect, UnknownOutcome } from '../../src/client/client.ts';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { SynodCommand } from '../processes/synod-command.ts';
 import { caughtUp, startCluster, statusOf } from '../support/cluster.ts';
-import { buildRelease, whyNoRelease } from '../support/released-build.ts';
 import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
 
-const LEVEL_4 = 'fe121f92';
 const MILLION = 1_000_000;
 const LIMIT_MS = 240_000;
 const RANGE = { key: btoa('big/'), range_end: btoa('big0') };
@@ -134,25 +131,6 @@ it('deletes 1,000 values of 70 kB at once, and gives watches each previous value
     status: 0,
   });
   expect(await events).toEqual([1000, 1000]);
-});
-
-it('deletes them in steps from a cluster at level 4', { timeout: 600_000 }, async ({ skip }) => {
-  const reason = whyNoRelease(LEVEL_4);
-  if (reason !== undefined) skip(reason);
-  const build = buildRelease(LEVEL_4);
-  const main = join(build.folder, 'dist/src/main.js');
-  const cluster = await startCluster({
-    main,
-    replicas: 1,
-    wrap: (_, [, ...args]) => [build.node, ...args],
-  });
-  const replica = await cluster.leader();
-  await fill(replica, 1000, 'x'.repeat(70_000));
-  expect(await del(replica)).toMatchObject({
-    stderr: expect.stringContaining('in steps'),
-    status: 0,
-  });
-  expect(await countAt(replica)).toBe(0);
 });
 
 function del({ clientUrl }: ReplicaProcess) {

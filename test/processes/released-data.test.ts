@@ -20,7 +20,7 @@ import { LAST_RELEASE, RELEASES } from '../released/releases.ts';
 import { layOutCluster } from '../support/cluster.ts';
 import { LauncherProcess, makeFolder, runProgram } from './launcher.ts';
 import { SynodCommand } from './synod-command.ts';
-import { ACCESS_CONTROL } from '../../src/levels/gates.ts';
+import { NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
 
 const METRICS = readFileSync(`test/released/${LAST_RELEASE.commit}/metrics.txt`, 'utf8')
   .trim()
@@ -33,21 +33,23 @@ async function start(replica: ReplicaProcess): Promise<void> {
   await waitFor(isReady, { what: `readiness of replica ${replica.id}`, limitMs: READY_LIMIT_MS });
 }
 
-/** Waits until all three replicas have the same hash of an engine. Returns the cluster's report. */
-async function raiseLevel(url: string, headers: Record<string, string> = {}): Promise<string> {
-  const hashes = async (): Promise<readonly string[]> => {
+/** Waits until all three replicas have the same state, and returns the cluster's level. */
+async function settledLevel(url: string, headers: Record<string, string> = {}): Promise<number> {
+  const level = async (): Promise<number | undefined> => {
     const text = await (await fetch(`${url}/v1/cluster`, { headers })).text();
-    return text.match(/"stateHash":"\w+"/g) ?? [];
+    const hashes = text.match(/"stateHash":"\w+"/g) ?? [];
+    return hashes.length === 3 && new Set(hashes).size === 1 ? JSON.parse(text).level : undefined;
   };
-  const isKnown = async () => (await hashes()).length === 3 || undefined;
-  await waitFor(isKnown, { what: 'the hashes of all replicas', limitMs: READY_LIMIT_MS });
-  const raised = await fetch(`${url}/v1/cluster/level`, { method: 'POST', headers });
-  const report = await raised.text();
-  expect({ status: raised.status, report }).toMatchObject({ status: 200 });
-  const isMoved = async () =>
-    /^("stateHash":"\w{16}")\1\1$/.test((await hashes()).join('')) || undefined;
-  await waitFor(isMoved, { what: 'the move of all states', limitMs: READY_LIMIT_MS });
-  return report;
+  return waitFor(level, { what: 'one hash at all replicas', limitMs: READY_LIMIT_MS });
+}
+
+/** Only the last release waits for an operator. An older cluster has raised its level by itself. */
+async function finishUpgrade(release: string, url: string): Promise<void> {
+  const headers = bearer(ADMIN_TOKEN);
+  const isLast = release === LAST_RELEASE.commit;
+  expect(await settledLevel(url, headers)).toBe(isLast ? LAST_RELEASE.level : NEWEST_LEVEL);
+  if (!isLast) return;
+  expect((await fetch(`${url}/v1/cluster/level`, { method: 'POST', headers })).status).toBe(200);
 }
 
 /** Restores the backup of a release as a cluster of one. */
@@ -86,41 +88,23 @@ describe('release 1af4307', () => {
       await new LauncherProcess(folder).ready();
       expect(expected.items).toHaveLength(285);
       for (const url of URLS) expect(await contentsOf(url)).toEqual(expected);
-      const historyOf = async () => (await fetch(`${URLS[0]}/v1/history/count`)).json();
-      const history = await historyOf();
+      const history = await (await fetch(`${URLS[0]}/v1/history/count`)).json();
       expect(history).toMatchObject({ items: expect.arrayContaining([expect.anything()]) });
-      expect(await raiseLevel(`${URLS[0]}`)).toContain('needs about');
-      for (const url of URLS) expect(await contentsOf(url)).toEqual(expected);
-      expect(await historyOf()).toEqual(history);
+      expect(await settledLevel(`${URLS[0]}`)).toBe(NEWEST_LEVEL);
       const put = await fetch(`${URLS[1]}/v1/kv/new`, { method: 'PUT', body: 'x' });
       expect(put.status).toBe(201);
     },
   );
-
-  it('an archive that begins at level 1 continues through the upgrade', async () => {
-    const [folder, archive] = [makeFolder(), makeFolder()];
-    unpack(`test/released/${RELEASE}/closed.tar.br`, folder);
-    await new LauncherProcess(folder).ready();
-    const synod = new SynodCommand(URLS);
-    const follower = synod.start(['backup', '--follow', archive]);
-    await follower.printed('new base');
-    await synod.output('put', 'before', '1');
-    await raiseLevel(`${URLS[0]}`);
-    await synod.output('put', 'after', '1');
-    follower.signal('SIGTERM');
-    expect(await follower.ended).toMatchObject({ status: 0 });
-    expect(await exported(synod, '--from', archive)).toBe(await exported(synod));
-  });
 });
 
 describe.each([
-  { release: '73bd81f6', keys: 271, migrates: true },
-  { release: 'fe121f92', keys: 218, migrates: false },
-  { release: 'ed42f289', keys: 221, migrates: false },
-  { release: '7c04b8f4', keys: 222, migrates: false },
-  { release: '9596f204', keys: 222, migrates: false },
-  { release: '587d6594', keys: 223, migrates: false },
-])('release $release', ({ release, keys, migrates }) => {
+  { release: '73bd81f6', keys: 271 },
+  { release: 'fe121f92', keys: 218 },
+  { release: 'ed42f289', keys: 221 },
+  { release: '7c04b8f4', keys: 222 },
+  { release: '9596f204', keys: 222 },
+  { release: '587d6594', keys: 223 },
+])('release $release', ({ release, keys }) => {
   const expected = expectedOf(release);
   const environment = { SYNOD_ADMIN_TOKEN: ADMIN_TOKEN };
   const headers = bearer(ADMIN_TOKEN);
@@ -144,8 +128,7 @@ describe.each([
         });
         expect(await all.json()).toMatchObject({ count: String(keys) });
       }
-      const report = await raiseLevel(`${replicas[0]?.clientUrl}`, headers);
-      expect(report.includes('needs about')).toBe(migrates);
+      await finishUpgrade(release, `${replicas[0]?.clientUrl}`);
       for (const replica of replicas)
         expect(await guardedContentsOf(release, replica)).toEqual(expected);
       for (const replica of replicas) {
@@ -188,7 +171,7 @@ describe.each(['ed42f289', '7c04b8f4', '9596f204', '587d6594'])(
         what: 'a new log file',
         limitMs: READY_LIMIT_MS,
       });
-      await raiseLevel(`${urls[0]}`, bearer(ADMIN_TOKEN));
+      await finishUpgrade(release, `${urls[0]}`);
       await synod.output('put', 'after', '1');
       follower.signal('SIGTERM');
       expect(await follower.ended).toMatchObject({ status: 0 });
@@ -203,7 +186,7 @@ describe.each(['ed42f289', '7c04b8f4', '9596f204', '587d6594'])(
 it.each(RELEASES)(
   'a backup of $commit is restored whole, and a second restore gives out no number twice',
   async ({ commit, level }) => {
-    const isGuarded = level >= ACCESS_CONTROL;
+    const isGuarded = level > 1;
     const environment = isGuarded ? { SYNOD_ADMIN_TOKEN: ADMIN_TOKEN } : {};
     const { replica } = await restored(commit, environment);
     expect(

@@ -42,7 +42,7 @@ const stop = {
 const inherited = { slot: 2, ballot: lower, command: stop };
 
 const command = Buffer.from([1, 2, 3]);
-const forward = { type: 'forward', id, ballot, command, remainingMs: 2_000 } as const;
+const forward = { type: 'forward', id, ballot, epoch, command, remainingMs: 2_000 } as const;
 const begun: WriteTrace = { slot: 12, epoch, ballot, commands: 1, proposedUs: 0, accepted: [] };
 const told: WriteTrace = {
   ...begun,
@@ -145,7 +145,7 @@ export const SAMPLES: Samples = {
     },
   ],
   epochEnded: [{ type: 'epochEnded', epoch, slot: 14 }],
-  forward: [forward, { ...forward, trace: true }, { ...forward, epoch }],
+  forward: [forward, { ...forward, trace: true }],
   trace: [{ type: 'trace', ballot, slot: 12 }],
   traced: [{ type: 'traced', ballot, slot: 12, heldUs: 0 }],
   forwarded: [

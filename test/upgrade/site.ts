@@ -1,4 +1,4 @@
-/** A cluster of a release, secured as far as that release allows, and the programs that use it. */
+/** A cluster of a release, with TLS and tokens, and the programs that use it. */
 import { readFileSync, readlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { CallProperties } from '@grpc/grpc-js';
@@ -11,7 +11,6 @@ import type { Fetch } from '../../src/client/transport.ts';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { askReplica, useCredentials } from '../../src/dev/processes/replica-requests.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
-import { ACCESS_CONTROL } from '../../src/levels/gates.ts';
 import { toHttps } from '../harness/processes/replica-cluster.ts';
 import { SynodCommand } from '../processes/synod-command.ts';
 import { ADMIN_TOKEN } from '../released/contents.ts';
@@ -36,7 +35,7 @@ export interface Site extends Upgrade {
   readonly release: Release;
   readonly old: ReleasedBuild;
   readonly ca: TestCa;
-  /** Absent for version 0.1.0, which has no TLS, tokens, etcd port, client or CLI. */
+  /** Absent for a caller that signs in with its certificate. */
   readonly access: Access | undefined;
   readonly environment: NodeJS.ProcessEnv;
   readonly fetch: Fetch;
@@ -45,10 +44,6 @@ export interface Site extends Upgrade {
 export async function openSite(release: Release): Promise<Site> {
   const [old, ca] = [buildRelease(release.commit), await TestCa.create()];
   const common = { release, old, ca, fetch: fetchWith({ ca: ca.pem }) };
-  if (release.level < ACCESS_CONTROL) {
-    const upgrade = await beginUpgrade(old, { settings: SETTINGS });
-    return { ...common, ...upgrade, access: undefined, environment: {} };
-  }
   const files = await ca.certify({ alias: 'localhost', chain: [ca] });
   const adminTokenFile = join(ca.folder, 'admin.token');
   writeFileSync(adminTokenFile, ADMIN_TOKEN, { mode: 0o600 });

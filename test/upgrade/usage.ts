@@ -1,4 +1,4 @@
-/** The clients of a cluster that is upgraded: a load, watches, and every feature of its level. */
+/** The clients of a cluster that is upgraded: a load, watches, and every feature. */
 import { expect } from 'vitest';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
@@ -10,7 +10,7 @@ import { expectNothingLost } from '../support/load-checks.ts';
 import type { Acknowledged } from '../support/write-workload.ts';
 import { callerOf } from './caller.ts';
 import { ETCD_FEATURES } from './features/etcd.ts';
-import type { Checks, Feature, Visit } from './features/feature.ts';
+import type { Checks, Visit } from './features/feature.ts';
 import { KEY_FEATURES } from './features/keys.ts';
 import { LEASE_FEATURES } from './features/leases.ts';
 import { MEMBER_FEATURES } from './features/members.ts';
@@ -36,29 +36,21 @@ export class Usage {
   readonly #clients: readonly KvClient[];
   readonly #checks: Checks[] = [];
   readonly #acknowledged: Acknowledged[] = [];
-  /** The features that need a higher level. */
-  #later: readonly Feature[];
   #expectWatched: (() => Promise<void>) | undefined;
   #steps = 0;
 
   constructor(site: Site) {
     this.#site = site;
     this.#clients = clientsOf(site.cluster, site.access);
-    this.#later = FEATURES.filter(({ isSecured }) => !isSecured || site.access !== undefined);
   }
 
-  /** Begins to use all features up to this level. */
-  async extendTo(level: number): Promise<void> {
+  /** Begins to use all features. */
+  async begin(): Promise<void> {
     const site = this.#site;
-    for (const { begin } of this.#later.filter((one) => one.level <= level)) {
+    for (const { begin } of FEATURES) {
       this.#checks.push(await begin(callerOf(site, site.cluster.replica(1)), site));
     }
-    this.#later = this.#later.filter((one) => one.level > level);
     await caughtUp(site.cluster);
-  }
-
-  async expectLaterFeaturesRefused(replica: ReplicaProcess): Promise<void> {
-    for (const { refusal } of this.#later) await refusal?.(callerOf(this.#site, replica));
   }
 
   /** Takes a step under load, and then checks everything that is in use. */
@@ -111,9 +103,7 @@ async function expectEqualStates(cluster: ReplicaCluster): Promise<void> {
     const hashes = async (): Promise<readonly unknown[] | undefined> => {
       const members = (await replica.status())?.members ?? [];
       const slots = new Set(members.map(({ appliedUpTo }) => appliedUpTo));
-      // States of different kinds have hashes of different lengths, until all have moved.
-      const kinds = new Set(members.map(({ stateHash }) => stateHash?.length));
-      const isKnown = kinds.size === 1 && !kinds.has(undefined);
+      const isKnown = members.every(({ stateHash }) => stateHash?.length === 16);
       return slots.size === 1 && isKnown ? members.map((one) => one.stateHash) : undefined;
     };
     const what = `hashes of one slot at replica ${replica.id}`;

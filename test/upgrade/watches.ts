@@ -6,7 +6,7 @@ import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts'
 import { passesProbe } from '../../src/dev/processes/replica-status.ts';
 import { until } from '../support/until.ts';
 import { callerOf } from './caller.ts';
-import { libraryOf, LIMIT_MS, type Site, TODAY, withEtcd } from './site.ts';
+import { libraryOf, LIMIT_MS, type Site, withEtcd } from './site.ts';
 
 /** The clients of the load write each key with this prefix once. */
 const PREFIX = 'w/';
@@ -28,7 +28,7 @@ export async function startWatches(site: Site): Promise<() => Promise<void>> {
   const ending = new AbortController();
   onTestFinished(() => ending.abort());
   const watches = site.cluster.replicas.flatMap((replica) =>
-    (site.access ? (['client', 'etcd'] as const) : (['client'] as const)).map((port): Watch => ({
+    (['client', 'etcd'] as const).map((port): Watch => ({
       replica,
       port,
       revision,
@@ -56,7 +56,7 @@ export async function startWatches(site: Site): Promise<() => Promise<void>> {
 }
 
 async function followClientPort(site: Site, watch: Watch, signal: AbortSignal): Promise<void> {
-  const store = await libraryOf(site, site.access ? site.old : TODAY, [watch.replica]);
+  const store = await libraryOf(site, site.old, [watch.replica]);
   for await (const { item, key, revision } of store.watch({
     prefix: PREFIX,
     since: watch.revision,

@@ -92,14 +92,14 @@ function parseFreshness(value: unknown): Freshness {
 }
 
 function parseForward(value: unknown): Forward {
-  const names = ['type', 'id', 'ballot', 'command', 'remainingMs'];
-  const fields = exactFields(value, names, ['epoch', 'trace']);
+  const names = ['type', 'id', 'ballot', 'epoch', 'command', 'remainingMs'];
+  const fields = exactFields(value, names, ['trace']);
   if (fields.trace !== undefined && fields.trace !== true) refuse('trace must be true or absent');
   return {
     type: 'forward',
     id: parseCommandId(fields.id),
     ballot: parseUsedBallot(fields.ballot),
-    ...(fields.epoch === undefined ? {} : { epoch: integer(fields.epoch, 1) }),
+    epoch: integer(fields.epoch, 1),
     command: bytes(fields.command, MAX_COMMAND_BYTES),
     remainingMs: integer(fields.remainingMs, 0, MAX_REMAINING_MS),
     ...(fields.trace === true ? { trace: true } : {}),

@@ -114,10 +114,9 @@ function forwardedText({ id, outcome, stamp, trace }: Forwarded): string {
 
 function forwardPieces(message: Forward): readonly Piece[] {
   const { id, ballot, command, epoch, remainingMs, trace } = message;
-  const inEpoch = epoch === undefined ? '' : `"epoch":${epoch},`;
   const wholeMs = Math.max(0, Math.floor(remainingMs));
   return [
-    `{"type":"forward","id":"${id}","ballot":${ballotText(ballot)},${inEpoch}"command":"`,
+    `{"type":"forward","id":"${id}","ballot":${ballotText(ballot)},"epoch":${epoch},"command":"`,
     command,
     `","remainingMs":${wholeMs}${trace === true ? ',"trace":true' : ''}}`,
   ];

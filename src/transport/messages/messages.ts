@@ -32,7 +32,7 @@ export interface Forward {
   /** The intended leader's ballot. A leader with any other ballot rejects the command. */
   readonly ballot: Ballot;
   /** The epoch of `ballot`. */
-  readonly epoch?: Epoch;
+  readonly epoch: Epoch;
   /** The client's command, encoded by `encodeCommand` in `kv`. */
   readonly command: Uint8Array;
   /** Time left until the client's deadline. Sent as whole milliseconds. */

@@ -73,7 +73,7 @@ export const forward = variants<Of<'forward'>>({
   forward: {
     id: hex128,
     ballot,
-    epoch: optional(epoch),
+    epoch,
     command: any.bytes,
     remainingMs: any.between(0, MAX_REMAINING_MS),
     trace: present,

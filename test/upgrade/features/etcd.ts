@@ -3,14 +3,11 @@ import { readFileSync } from 'node:fs';
 import { type Etcd3, EtcdLockFailedError, EtcdPermissionDeniedError } from 'etcd3';
 import { expect } from 'vitest';
 import { fetchWith } from '../../../src/client/tls.ts';
-import { ETCD_OPERATIONS, USERS_AND_ROLES } from '../../../src/levels/gates.ts';
 import { callerOf } from '../caller.ts';
 import { withEtcd } from '../site.ts';
 import type { Feature } from './feature.ts';
 
 const keysAndLeases: Feature = {
-  level: ETCD_OPERATIONS,
-  isSecured: true,
   begin: (_, site) => ({
     atEach: ({ call, name, replica }) =>
       withEtcd(site, replica, async (etcd) => {
@@ -42,8 +39,6 @@ async function expectReader(etcd: Etcd3): Promise<void> {
 
 /** A user signs in with a certificate, and with the password that it got in the step before. */
 const users: Feature = {
-  level: USERS_AND_ROLES,
-  isSecured: true,
   async begin(call, site) {
     const login = { username: 'reader', password: 'first' };
     await call('PUT kv/public', 201, 'open');

@@ -19,12 +19,6 @@ export interface Checks {
 }
 
 export interface Feature {
-  /** The first cluster level that has it. */
-  readonly level: number;
-  /** Whether it needs the `access` of the site. */
-  readonly isSecured?: true;
-  /** Expects the refusal that this version gives below that level. */
-  readonly refusal?: (call: Call) => Promise<unknown>;
   /** Creates what must last through the upgrade. */
   readonly begin: (call: Call, site: Site) => Promise<Checks> | Checks;
 }

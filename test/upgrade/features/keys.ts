@@ -1,12 +1,9 @@
 /** Keys, transactions and their history. */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { expect } from 'vitest';
-import { ETCD_OPERATIONS, LONG_KEYS } from '../../../src/levels/gates.ts';
-import { FIRST_LEVEL } from '../../../src/paxos/cluster-level.ts';
 import type { Feature } from './feature.ts';
 
 const singleKeys: Feature = {
-  level: FIRST_LEVEL,
   begin: () => ({
     async atEach({ call, name }) {
       const path = `kv/single/${name}`;
@@ -27,9 +24,7 @@ const singleKeys: Feature = {
   }),
 };
 
-/** From level 2 on, the state has records of their own for such values. */
 const longValues: Feature = {
-  level: FIRST_LEVEL,
   begin() {
     const written = new Map<string, string>();
     return {
@@ -51,7 +46,6 @@ const longValues: Feature = {
 
 /** A response that one version has stored is replayed by the other. */
 const idempotencyKeys: Feature = {
-  level: FIRST_LEVEL,
   async begin(call) {
     await call('PUT kv/stock', 201, '0');
     const orders: Record<string, string>[] = [];
@@ -74,7 +68,6 @@ const idempotencyKeys: Feature = {
 };
 
 const transactions: Feature = {
-  level: FIRST_LEVEL,
   begin: () => ({
     async atEach({ call, name }) {
       const prefix = `txn/${name}/`;
@@ -102,8 +95,6 @@ const transactions: Feature = {
 };
 
 const ranges: Feature = {
-  level: ETCD_OPERATIONS,
-  refusal: (call) => call('DELETE kv?start=none/a&end=none/b', '409 level_too_low'),
   begin: () => ({
     async atEach({ call, name }) {
       const prefix = `range/${name}/`;
@@ -124,8 +115,6 @@ const ranges: Feature = {
 
 /** Each step discards one more of the first revisions, which no watch needs. */
 const compaction: Feature = {
-  level: ETCD_OPERATIONS,
-  refusal: (call) => call('POST compact', '409 level_too_low', { revision: 2 }),
   async begin(call) {
     await call('PUT kv/early', 201, 'x');
     for (let count = 0; count < 16; count += 1) await call('PUT kv/early', 200, 'x');
@@ -147,8 +136,6 @@ const compaction: Feature = {
 const LONG_KEY = `kv/${'k'.repeat(1_500)}`;
 
 const longKeys: Feature = {
-  level: LONG_KEYS,
-  refusal: (call) => call(`PUT ${LONG_KEY}`, '400 key_too_long', 'x'),
   async begin(call) {
     await call(`PUT ${LONG_KEY}`, 201, 'kept');
     return {

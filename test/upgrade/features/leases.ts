@@ -1,7 +1,5 @@
 /** Leases, keys that expire, and locks. */
 import { expect } from 'vitest';
-import { FIRST_LEVEL } from '../../../src/paxos/cluster-level.ts';
-import { LOCK_TICKETS } from '../../../src/levels/gates.ts';
 import { until } from '../../support/until.ts';
 import { LIMIT_MS } from '../site.ts';
 import type { Feature } from './feature.ts';
@@ -9,7 +7,6 @@ import type { Feature } from './feature.ts';
 const HOUR = { ttl: '1h' };
 
 const leases: Feature = {
-  level: FIRST_LEVEL,
   async begin(call) {
     const kept = (await call('POST leases', 201, HOUR)).id;
     await call(`PUT kv/leased?lease=${kept}`, 201, 'x');
@@ -34,7 +31,6 @@ const leases: Feature = {
 
 /** A lock is held through each step, and then passes to the next holder. */
 const locks: Feature = {
-  level: FIRST_LEVEL,
   async begin(call) {
     let { fence } = await call('POST locks/office', 201, HOUR);
     return {
@@ -60,7 +56,6 @@ const locks: Feature = {
 };
 
 const tickets: Feature = {
-  level: LOCK_TICKETS,
   begin: () => ({
     async atEach({ call, name }) {
       const request = `POST locks/${name}`;

@@ -1,15 +1,11 @@
 /** What the membership says about single members. */
 import { expect } from 'vitest';
 import { askReplica } from '../../../src/dev/processes/replica-requests.ts';
-import { FOLLOWER_LEASES, PRIORITIES } from '../../../src/levels/gates.ts';
 import { until } from '../../support/until.ts';
 import { LIMIT_MS } from '../site.ts';
 import type { Feature } from './feature.ts';
 
 const priorities: Feature = {
-  level: PRIORITIES,
-  refusal: (call) =>
-    call('PUT cluster/members/2/priority', '409 membership_refused', { priority: 1 }),
   async begin(call) {
     await call('PUT cluster/members/2/priority', 200, { priority: 10 });
     return {
@@ -23,9 +19,6 @@ const priorities: Feature = {
 
 /** The holder gets its lease from a leader of either version, and reads what others just wrote. */
 const readLeases: Feature = {
-  level: FOLLOWER_LEASES,
-  refusal: (call) =>
-    call('PUT cluster/members/3/read-lease', '409 membership_refused', { lengthMs: 1_000 }),
   async begin(call, { cluster }) {
     await call('PUT cluster/members/3/read-lease', 200, { lengthMs: 1_000 });
     const { clientUrl } = cluster.replica(3);

@@ -1,13 +1,10 @@
 /** The client library and the CLI of the release, and those of this version. */
 import { expect } from 'vitest';
-import { BULK_DELETES, ETCD_OPERATIONS } from '../../../src/levels/gates.ts';
 import { commandOf, libraryOf, otherBuildThan, TODAY } from '../site.ts';
 import type { Feature } from './feature.ts';
 
 /** Both clients stay open throughout, and take turns under one lock. */
 const libraries: Feature = {
-  level: ETCD_OPERATIONS,
-  isSecured: true,
   async begin(_, site) {
     const stores = [await libraryOf(site, site.old), await libraryOf(site, TODAY)];
     let turns = 0;
@@ -26,8 +23,6 @@ const libraries: Feature = {
 };
 
 const commands: Feature = {
-  level: ETCD_OPERATIONS,
-  isSecured: true,
   begin: (_, site) => ({
     async atChanged({ call, name, replica }) {
       const synod = commandOf(site, otherBuildThan(site, replica), [replica]);
@@ -38,13 +33,12 @@ const commands: Feature = {
 };
 
 const undo: Feature = {
-  level: BULK_DELETES,
   async begin(call, site) {
     await call('PUT kv/undone/a', 201, 'back');
     return {
       async atChanged({ call, replica }) {
         const { revision } = await call('DELETE kv?prefix=undone/', 200);
-        const build = site.release.level < BULK_DELETES ? TODAY : otherBuildThan(site, replica);
+        const build = otherBuildThan(site, replica);
         await commandOf(site, build, [replica]).output('undo', `${revision}`, '--yes');
         expect(await call('GET kv/undone/a', 200)).toBe('back');
       },

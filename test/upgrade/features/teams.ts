@@ -1,6 +1,5 @@
 /** Tokens and quotas. */
 import { expect } from 'vitest';
-import { ACCESS_CONTROL, TEAM_ISOLATION, TEAMS } from '../../../src/levels/gates.ts';
 import { bearer } from '../../released/contents.ts';
 import { until } from '../../support/until.ts';
 import type { Call } from '../caller.ts';
@@ -14,8 +13,6 @@ async function issue(call: Call, name: string, ttl?: string) {
 }
 
 const tokens: Feature = {
-  level: ACCESS_CONTROL,
-  isSecured: true,
   async begin(call, { release }) {
     const [web, revoked] = [await issue(call, 'web'), await issue(call, 'revoked')];
     await call('DELETE access/tokens/revoked', 200);
@@ -38,10 +35,6 @@ const tokens: Feature = {
 };
 
 const expiringTokens: Feature = {
-  level: TEAMS,
-  isSecured: true,
-  refusal: (call) =>
-    call('POST access/tokens', '409 access_refused', { name: 'job', rules, ttl: '1h' }),
   async begin(call) {
     const expired = await issue(call, 'past', '1s');
     const secrets = [await issue(call, 'job', '1h')];
@@ -65,10 +58,6 @@ const expiringTokens: Feature = {
 
 /** A quota is full, and each step makes room for one more key. */
 const quotas: Feature = {
-  level: TEAMS,
-  isSecured: true,
-  refusal: (call) =>
-    call('PUT quotas?prefix=shop/', '409 level_too_low', { maxKeys: 1, maxBytes: null }),
   async begin(call) {
     let [keys, bytes] = [0, 0];
     const grow = async (at: Call): Promise<void> => {
@@ -96,9 +85,6 @@ const TEAM = {
 };
 
 const ownLeases: Feature = {
-  level: TEAM_ISOLATION,
-  isSecured: true,
-  refusal: (call) => call('POST access/tokens', '409 access_refused', TEAM),
   async begin(call) {
     const team = bearer((await call('POST access/tokens', 201, TEAM)).token);
     const own = await call('POST leases', 201, { ttl: '1h' }, team);
