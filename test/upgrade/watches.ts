@@ -6,7 +6,7 @@ import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts'
 import { passesProbe } from '../../src/dev/processes/replica-status.ts';
 import { until } from '../support/until.ts';
 import { callerOf } from './caller.ts';
-import { libraryOf, LIMIT_MS, type Site, withEtcd } from './site.ts';
+import { libraryOf, LIMIT_MS, type Site, withEtcd, TODAY } from './site.ts';
 
 /** The clients of the load write each key with this prefix once. */
 const PREFIX = 'w/';
