@@ -204,7 +204,12 @@ export const NOT_DONE = [
 ] as const satisfies Codes;
 
 /** Errors after which the write may or may not have been applied. */
-export const OUTCOME_UNKNOWN = ['timed_out', 'interrupted'] as const satisfies Codes;
+export const OUTCOME_UNKNOWN = [
+  'timed_out',
+  'interrupted',
+  'leader_lost',
+  'stepped_down',
+] as const satisfies Codes;
 
 export const READ_PROBLEMS = [
   ...COMMON_PROBLEMS,

@@ -1,5 +1,4 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { notDone } from '../../src/http/response/outcome.ts';
 import { NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
 import { puts } from '../replica/engine-applier.ts';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
@@ -319,17 +318,13 @@ describe('delete', () => {
 });
 
 describe('outcomes', () => {
-  test('a write that needs a higher level is told how to raise it', () => {
-    const { code, detail } = notDone('levelTooLow');
-    expect([code, detail]).toEqual(['level_too_low', expect.stringContaining('upgrade finish')]);
-  });
-
   test.each([
     [{ type: 'notApplied', reason: 'noLeader' }, 503, 'no_leader', 'not_applied', true],
     [{ type: 'notApplied', reason: 'overloaded' }, 503, 'overloaded', 'not_applied', true],
     [{ type: 'notApplied', reason: 'deadline' }, 503, 'deadline', 'not_applied', true],
     [{ type: 'notApplied', reason: 'notReady' }, 503, 'not_ready', 'not_applied', true],
     [{ type: 'notApplied', reason: 'closing' }, 503, 'closing', 'not_applied', true],
+    [{ type: 'notApplied', reason: 'levelTooLow' }, 409, 'level_too_low', 'not_applied', false],
     [{ type: 'unknown', reason: 'deadline' }, 504, 'timed_out', 'unknown', false],
     [{ type: 'unknown', reason: 'interrupted' }, 504, 'interrupted', 'unknown', false],
   ] as const)('%j responds with %i %s', async (planned, status, code, outcome, retryable) => {

@@ -96,8 +96,6 @@ const CHANGE_PROBLEMS = [
   ...UNSUPPORTED_CONDITION_PROBLEMS,
   ...NOT_DONE,
   ...OUTCOME_UNKNOWN,
-  'leader_lost',
-  'stepped_down',
   'membership_refused',
 ] as const;
 

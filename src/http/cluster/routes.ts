@@ -149,7 +149,7 @@ const COMPACT = {
   responses: {
     200: jsonResponse(compactDoneSchema, 'The history was compacted.'),
   },
-  problems: [...WRITE_PROBLEMS, ...JSON_PROBLEMS, 'future_revision', 'compacted'],
+  problems: [...WRITE_PROBLEMS, ...JSON_PROBLEMS, 'future_revision', 'compacted', 'level_too_low'],
   example: { headers: JSON_TYPE, body: '{"revision":1}' },
 } as const satisfies RouteSpec;
 

@@ -104,7 +104,13 @@ const GRANT = {
       content: { 'application/json': { type: 'json', schema: leaseSchema } },
     },
   },
-  problems: [...WRITE_PROBLEMS, ...JSON_PROBLEMS, 'too_many_leases', 'lease_exists'],
+  problems: [
+    ...WRITE_PROBLEMS,
+    ...JSON_PROBLEMS,
+    'too_many_leases',
+    'lease_exists',
+    'level_too_low',
+  ],
   example: { headers: JSON_TYPE, body: '{"ttl":"10s"}' },
 } as const satisfies RouteSpec;
 

@@ -55,6 +55,7 @@ const CHANGE_PROBLEMS = [
   ...UNSUPPORTED_CONDITION_PROBLEMS,
   ...NOT_DONE,
   ...OUTCOME_UNKNOWN,
+  'level_too_low',
 ] as const;
 
 const LIST = {

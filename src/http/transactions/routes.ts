@@ -56,6 +56,7 @@ const TRANSACT = {
     'lease_expired',
     'not_a_number',
     'key_absent',
+    'level_too_low',
     'too_many_scanned',
     'transaction_too_large',
     'result_too_large',

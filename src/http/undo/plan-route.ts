@@ -69,6 +69,7 @@ export const UNDO_PLAN = {
     'key_too_long',
     'compacted',
     'future_revision',
+    'level_too_low',
     'internal',
   ],
   example: { query: '?from=2' },

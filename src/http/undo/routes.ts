@@ -54,6 +54,7 @@ const MOMENT = {
     'ambiguous_time',
     'compacted',
     'future_revision',
+    'level_too_low',
   ],
   example: {},
 } as const satisfies RouteSpec;

@@ -218,6 +218,11 @@ const ORDER: Readonly<Record<number, ResponseSetup>> = {
   200: { prepare: planned },
   409: {},
 };
+const TOO_LOW: ResponseSetup = {
+  prepare: (replica) => {
+    replica.plannedWrites.push({ type: 'notApplied', reason: 'levelTooLow' });
+  },
+};
 const tooMany = (type: 'tooManyQuotas' | 'tooManyDestinations'): ResponseSetup => ({
   prepare: (replica) => {
     replica.plannedWrites.push({ type: 'applied', slot: 1, answer: { type, revision: 0 } });
@@ -253,6 +258,7 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
     200: { prepare: greeting },
     201: {},
     404: { query: '?lease=999' },
+    409: TOO_LOW,
   },
   getKey: {
     200: { prepare: greeting },
@@ -278,6 +284,7 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
   listKeys: { 200: { prepare: twice }, 410: { prepare: compacted, query: '?revision=1' } },
   deleteRange: {
     200: { prepare: greeting },
+    409: TOO_LOW,
     413: {
       query: '?prefix=&all',
       prepare: (replica) => {
@@ -298,6 +305,7 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
   },
   compact: {
     200: { prepare: greeting },
+    409: TOO_LOW,
     410: {
       prepare: (replica) => {
         greeting(replica);
@@ -354,7 +362,7 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
   setUserRates: { 200: { prepare: withUser }, 404: {}, 409: { isAnonymous: true } },
   listQuotas: { 200: {} },
   setQuota: { 200: {}, 409: tooMany('tooManyQuotas') },
-  deleteQuota: { 200: { prepare: withQuota }, 404: {} },
+  deleteQuota: { 200: { prepare: withQuota }, 404: {}, 409: TOO_LOW },
   backup: {
     200: { prepare: backedUp },
   },
@@ -370,7 +378,7 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
   },
   recordBackup: { 200: {}, 409: tooMany('tooManyDestinations') },
   expectBackups: { 200: {}, 409: tooMany('tooManyDestinations') },
-  retireDestination: { 200: { prepare: withDestination }, 404: {} },
+  retireDestination: { 200: { prepare: withDestination }, 404: {}, 409: TOO_LOW },
   moment: {
     200: {},
     409: AMBIGUOUS,
@@ -397,8 +405,9 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
     },
     200: { prepare: twice },
     409: {
-      prepare: (replica) =>
-        void vi.spyOn(replica.store, 'index', 'get').mockReturnValue(undefined as never),
+      prepare: (replica) => {
+        replica.plannedGrants.push({ type: 'refused', reason: 'levelTooLow' });
+      },
     },
     410: { prepare: compacted },
   },

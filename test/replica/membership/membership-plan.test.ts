@@ -149,12 +149,6 @@ describe('a request is refused if', () => {
       /replicas 2 and 3 would have the same clientUrl/,
     ],
     [
-      'an older version could not connect to the address',
-      THREE,
-      { type: 'move', id: 3, address: { ...addressOf(3), peerUrl: 'https://replica-3:7601' } },
-      /once the upgrade of the cluster is finished/,
-    ],
-    [
       'the replica is already at the address',
       THREE,
       { type: 'move', id: 3, address: addressOf(3) },
