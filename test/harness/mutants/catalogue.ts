@@ -24,6 +24,8 @@ import { FORKS } from './catalogue/forks.ts';
 import { QUOTAS } from './catalogue/quotas.ts';
 import { UNATTENDED_MEMBERS } from './catalogue/unattended-members.ts';
 import { HELD_LEASES } from './catalogue/held-leases.ts';
+import { HISTORY } from './catalogue/history.ts';
+import { OLD_EPOCHS } from './catalogue/old-epochs.ts';
 import { IDENTITY } from './catalogue/identity.ts';
 import { REPLICA } from './catalogue/replica.ts';
 import { RESUBMISSION } from './catalogue/resubmission.ts';
@@ -68,6 +70,8 @@ const BUGS: readonly Mutant[] = [
   ...QUOTAS,
   ...ETCD_OPERATIONS,
   ...ENGINE,
+  ...HISTORY,
+  ...OLD_EPOCHS,
 ];
 
 /** A plan, even an empty one, leaves out the worlds that only a plain seed draws. */

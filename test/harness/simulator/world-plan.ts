@@ -3,10 +3,12 @@ import { directedPlan } from './directed/directed-worlds.ts';
 import { drawPlan } from './plan/draw-plan.ts';
 import type { Plan } from './plan/plan.ts';
 import {
+  OLD_EPOCH,
   withExtended,
   withFollowerReads,
   withLeases,
   withMisplaced,
+  withOldEpoch,
   withQuotas,
   withTeams,
   withTokens,
@@ -44,6 +46,8 @@ export function planOf(
   const guarded = withTokens(streams.of('tokens'), upgrading);
   const extended = withExtended(streams.of('extended'), guarded);
   const drawn = withState(streams.of('state'), extended);
-  if (isPlain) return withTeams(streams.of('teams'), withQuotas(streams.of('quotas'), drawn));
-  return { ...drawn, hasExpiringTokens: false, ...asked };
+  if (!isPlain)
+    return { ...drawn, hasExpiringTokens: false, ...(asked?.oldLevel ? OLD_EPOCH : {}), ...asked };
+  const shared = withTeams(streams.of('teams'), withQuotas(streams.of('quotas'), drawn));
+  return withOldEpoch(streams.of('old level'), shared);
 }

@@ -8,6 +8,7 @@
  * - `time/`, `network/`, `disk/`, `replica/`: the simulated machines around the product's code
  * - `faults/`: what goes wrong; `choices.ts` numbers each fault, so that a run can leave some out
  * - `directed/`: worlds that a plan leads into one rare situation, step by step
+ * - `old-epoch/`: worlds that start from the disks of a killed cluster of an old release
  * - `swarm/`: worlds with a random set of features, and an operator who trusts the replicas
  * - `forks/`: how some of those end: disks are reset unnoticed, so that there are two histories
  * - `backups/`: worlds of their own, in which `synod backup` runs beside a cluster
@@ -36,6 +37,7 @@ import { checkQuietWrites } from './liveness/quiet-writes.ts';
 import { upgradeAll } from './liveness/final-upgrade.ts';
 import { checkElectionOnSlowDisks } from './liveness/slow-disks.ts';
 import { checkMaintenanceEnds } from './liveness/state-maintenance.ts';
+import { OldEpochStart } from './old-epoch/old-epoch-start.ts';
 import { Partitions } from './faults/partitions.ts';
 import { neededOf, type Plan } from './plan/plan.ts';
 import { planOf } from './world-plan.ts';
@@ -52,6 +54,8 @@ const MAX_EVENTS = 2_000_000;
 /** Share of the worlds that heal while the log has a gap, if one appears within `GAP_EVENTS`. */
 const HEALS_IN_GAP = 0.4;
 const GAP_EVENTS = 500;
+/** The planned events begin when an old epoch has ended, or after this many. */
+const OLD_EPOCH_EVENTS = 3_000;
 /** The trace hash sees times in these fractions of a millisecond. */
 const PARTS_OF_MS = 2 ** 20;
 
@@ -171,14 +175,19 @@ export class World {
     }
     const { minEvents = this.#plan.events } = this.#options;
     const { directed } = this.#plan;
+    const oldEpoch = this.#plan.oldLevel > 0 ? new OldEpochStart(this.#ending([])) : undefined;
+    oldEpoch?.begin();
     this.#record('phase', 'faults begin');
     this.#faults.start();
     this.#clients.start();
-    this.#runWhile(() => this.#time.events < minEvents);
-    const gapHolders = directed === undefined ? this.#findGap(minEvents) : [];
+    this.#runWhile(() => oldEpoch?.isRaised === false && this.#time.events < OLD_EPOCH_EVENTS);
+    const untilEvents = this.#time.events + minEvents;
+    this.#runWhile(() => this.#time.events < untilEvents);
+    const gapHolders = directed === undefined ? this.#findGap(untilEvents) : [];
     this.#faults.end();
     this.#clients.stop();
     this.#audits.end();
+    oldEpoch?.finish();
     const ending = this.#ending(gapHolders);
     if (directed !== undefined) direct(directed, ending);
     new Liveness(ending).run();

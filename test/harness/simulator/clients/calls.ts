@@ -5,7 +5,8 @@
 import type { IdempotencyKey } from '../../../../src/kv/idempotency.ts';
 import type { Item } from '../../../../src/kv/item.ts';
 import type { Fence } from '../../../../src/kv/leases/lease-operations.ts';
-import type { Operation } from '../../../../src/kv/operation.ts';
+import type { ClientCommand, Operation } from '../../../../src/kv/operation.ts';
+import { levelOf } from '../../../../src/paxos/cluster-level.ts';
 import type { Slot } from '../../../../src/paxos/command.ts';
 import { memberOf } from '../../../../src/paxos/membership.ts';
 import type {
@@ -28,7 +29,7 @@ import { Histories, type ReadCall } from './histories.ts';
 import { PatientCalls } from './patient-calls.ts';
 import { type AgeCheck, Reads } from './reads.ts';
 import { type Wallets, WORLD } from './wallets.ts';
-import { Writes } from './writes.ts';
+import { type Write, Writes } from './writes.ts';
 
 export interface CallsOptions {
   readonly ghost: Ghost;
@@ -69,6 +70,8 @@ export interface Seen {
 export class Calls {
   readonly #options: CallsOptions;
   readonly #writes: Writes;
+  /** The writes to an old release, by the ids of their commands. */
+  readonly #unanswered = new Map<string, Write>();
   readonly #readCalls: ReadCall[] = [];
   /** The position of each slot's first application among all events of clients. */
   readonly #firstApplied = new Map<Slot, number>();
@@ -111,7 +114,7 @@ export class Calls {
     const hasNote = by !== undefined && call.client !== WORLD && write.number % 8 === 0;
     const note = hasNote ? `note ${write.number}` : undefined;
     const operation = this.#begin(call, () => operationText(write.operation));
-    const removal = new RemovalCheck(at, this.#options.ghost, this.#options.probes);
+    const service = new ServiceCheck(at, this.#options.ghost, this.#options.probes);
     let isGivenUp = false;
     const ended = this.patient.begin(at, deadlineMs);
     host.write(
@@ -120,7 +123,7 @@ export class Calls {
       (outcome) => {
         this.open -= 1;
         ended(outcome);
-        if (outcome.type !== 'notApplied') removal.served();
+        if (outcome.type !== 'notApplied') service.served();
         this.#writes.settle(write, at.id, outcome, note);
         this.#end(call, operation, outcome);
         writeAnswered(this.#options.probes, outcome);
@@ -139,6 +142,26 @@ export class Calls {
     };
   }
 
+  /** Adds a write that went to an old release, before the world began. */
+  wroteEarlier(make: (number: number) => ClientCommand): ClientCommand {
+    const command = make(this.#writes.all.length);
+    const write = this.#writes.add(() => command.operation, this.#nextEvent());
+    this.#unanswered.set(command.id, write);
+    return command;
+  }
+
+  /** The clients of such writes in this slot have got their answers. */
+  answeredEarlier(slot: Slot): void {
+    for (const { answer, command } of this.#options.ghost.log.resultOf(slot)?.commands ?? []) {
+      const write = this.#unanswered.get(command.id);
+      if (write === undefined) continue;
+      this.#unanswered.delete(command.id);
+      write.outcome = { type: 'applied', slot, answer };
+      write.returned = this.#nextEvent();
+      this.reads.acknowledge(write.outcome);
+    }
+  }
+
   /** `seen` is called while the grant is valid. Undefined: the read was refused. */
   read(request: ReadRequest, seen: (seen: Seen | undefined) => void): void {
     if (this.isOver) return;
@@ -149,7 +172,7 @@ export class Calls {
     const before = this.reads.acknowledged;
     const shown = host.revision;
     const operation = this.#begin(request, () => `${consistency} read of ${key}`);
-    const removal = new RemovalCheck(at, this.#options.ghost, this.#options.probes);
+    const service = new ServiceCheck(at, this.#options.ghost, this.#options.probes);
     const ended = this.patient.begin(at, deadlineMs);
     // The lease counts when the read arrives. The answer may then wait for the disk.
     const hasLease = consistency === 'lease' && host.replica?.requests.readLease.isHeld === true;
@@ -157,7 +180,7 @@ export class Calls {
     host.read({ consistency, minRevision, deadlineMs, requiresLeader, keys: [key] }, (grant) => {
       this.open -= 1;
       ended(grant);
-      if (grant.type === 'granted') removal.served();
+      if (grant.type === 'granted') service.served();
       readAnswered(this.#options.probes, consistency, grant);
       if (grant.type === 'refused') {
         this.#end(request, operation, grant);
@@ -272,11 +295,12 @@ export class Calls {
 }
 
 /**
- * I20: a replica that knows of its removal from the cluster serves no client. Created when a
- * request begins, to check its answer later.
+ * A replica serves no client if it knows of its removal from the cluster (I20), or is in an old
+ * epoch (I33). Created when a request begins, to check its answer later.
  */
-export class RemovalCheck {
+export class ServiceCheck {
   readonly #isRemoved: boolean;
+  readonly #isOld: boolean;
   readonly #text: string;
 
   constructor({ host, id }: SimulatedReplica, ghost: Ghost, probes: Probes) {
@@ -285,10 +309,13 @@ export class RemovalCheck {
     const membership = epoch === 0 ? undefined : ghost.epochs.membershipOf(epoch);
     this.#isRemoved = membership !== undefined && memberOf(membership, id) === undefined;
     this.#text = `replica ${id}, epoch ${epoch}`;
+    this.#isOld = membership !== undefined && levelOf(membership) < 8;
     if (this.#isRemoved) probes.reached('removedAsked');
+    if (this.#isOld) probes.reached('oldEpochAsked');
   }
 
   served(): void {
     check(!this.#isRemoved, 'I20: a removed replica serves no client', this.#text);
+    check(!this.#isOld, 'I33: no client is served in an old epoch', this.#text);
   }
 }

@@ -2,7 +2,7 @@
  * The clients of a simulated world, each with its own habits, and the writes that the world itself
  * sends to see whether it makes progress.
  */
-import type { Operation } from '../../../../src/kv/operation.ts';
+import type { ClientCommand, Operation } from '../../../../src/kv/operation.ts';
 import type { Slot } from '../../../../src/paxos/command.ts';
 import type { WriteOutcome } from '../../../../src/replica/outcomes.ts';
 import type { Choices } from '../choices.ts';
@@ -151,6 +151,14 @@ export class Clients {
   /** The highest slot of which any client knows. */
   get acknowledgedSlot(): Slot {
     return this.#calls.reads.acknowledged.slot;
+  }
+
+  wroteEarlier(make: (number: number) => ClientCommand): ClientCommand {
+    return this.#calls.wroteEarlier(make);
+  }
+
+  answeredEarlier(slot: Slot): void {
+    this.#calls.answeredEarlier(slot);
   }
 
   slotApplied(slot: Slot): void {

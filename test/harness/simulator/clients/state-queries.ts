@@ -129,7 +129,7 @@ export class StateQueries {
         const expected = [operation?.type === 'expire', by?.name, by?.subject, shown].join();
         const found = authors.get(revision);
         const actual = [found?.isExpiry === true, found?.name, found?.subject, found?.note].join();
-        const mayLack = revision <= store.oldestRevision;
+        const mayLack = revision <= Math.max(store.oldestRevision, log.authorlessUpTo);
         check(
           actual === expected || (found === undefined && mayLack),
           'I15: the history names the author of a revision',

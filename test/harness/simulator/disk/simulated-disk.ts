@@ -32,7 +32,7 @@ import type { VirtualTime } from '../time/virtual-time.ts';
 import { damageFile, type FileDamage } from './file-damage.ts';
 import { misplaceRecord } from './misplaced-record.ts';
 import { StateTraffic } from './state-traffic.ts';
-import { appliedIn, engineIn } from './stored-state.ts';
+import { appliedIn, conversionIn, engineIn } from './stored-state.ts';
 
 /** The duration of an operation on a healed disk. */
 const CALM_MS = 0.5;
@@ -97,6 +97,8 @@ export class SimulatedDisk {
   #failure: { readonly code: DiskErrorCode; left: number } | undefined;
   /** Space for the files of the state and of a snapshot in transfer. LevelDB's are not modelled. */
   capacityBytes = Number.POSITIVE_INFINITY;
+  /** How many writes have begun. */
+  writes = 0;
   isCalm = false;
   calmMs = CALM_MS;
 
@@ -197,9 +199,12 @@ export class SimulatedDisk {
 
   /** The process is gone, and with `power`, unsynced data too. */
   crash(kind: CrashKind): void {
-    const { choices, plan } = this.#options;
+    const { choices, plan, probes } = this.#options;
     const random = this.#random;
     this.traffic.crash();
+    const conversion = conversionIn(this.#state);
+    if (conversion === 'copying') probes.reached('crashMidConversion');
+    if (conversion === 'copied') probes.reached('crashAfterConversion');
     this.#queue = [];
     this.#busyUntilMs = 0;
     const survives = ({ state }: { readonly state: string }): boolean => {
@@ -345,6 +350,7 @@ export class SimulatedDisk {
   }
 
   #fail(operation: Operation): Error | undefined {
+    if (operation === 'write') this.writes += 1;
     const failure = this.#failure;
     if (failure === undefined || operation === 'get') return undefined;
     failure.left -= 1;

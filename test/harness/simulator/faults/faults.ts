@@ -378,10 +378,12 @@ export class Faults {
   #mayDamage(replica: SimulatedReplica): boolean {
     const { ghost, plan, replicas } = this.#options;
     const joining = ghost.epochs.joining();
-    const atRisk = replicas.filter(({ id, isAtRisk }) => isAtRisk || joining.includes(id)).length;
+    const atRisk = replicas.filter(
+      (one) => one.isAtRisk || one.awaitsUpgrade || joining.includes(one.id),
+    ).length;
     const isFounded = replicas.every((each) => each.isFounded || each.isDamaged);
     const isAffordable = replicas.length - atRisk > neededOf(replicas.length, plan.quorums);
-    const isFree = !replica.isAtRisk && !joining.includes(replica.id);
+    const isFree = !replica.isAtRisk && !replica.awaitsUpgrade && !joining.includes(replica.id);
     return isFounded && isAffordable && isFree && this.#areInLatestEpoch(replica);
   }
 

@@ -159,7 +159,7 @@ export function startVoterChange(
   genesis: Membership | undefined,
   { members, voters, quorums }: VoterChange,
 ): void {
-  if (replica?.core.role.name !== 'leader' || genesis === undefined) return;
+  if (replica?.core.role.name !== 'leader' || replica.isInOldEpoch || genesis === undefined) return;
   const next = genesis.members
     .filter(({ id }) => members.includes(id))
     .map((member) => {
@@ -190,7 +190,7 @@ export function drawHolders(
   return () => {
     for (const replica of replicas.flatMap(({ host }) => host?.replica ?? [])) {
       const { membership, role } = replica.core;
-      if (role.name !== 'leader') continue;
+      if (role.name !== 'leader' || replica.isInOldEpoch) continue;
       if (namesHolders(membership) && !isDue) continue;
       const members = membership.members.map((before) => {
         const { readLeaseMs: _, ...member } = before;

@@ -62,6 +62,8 @@ export interface SlotResult {
   readonly ballot: Rank;
   /** Whether the slot belongs to an epoch of level 4 or higher. */
   readonly hasMark: boolean;
+  /** Whether the next slot belongs to an epoch whose level is too old to serve. */
+  readonly isOld: boolean;
   /** The first slot of the epoch to which the next slot belongs. */
   readonly epochFrom: Slot;
   readonly access: ModelAccess;
@@ -89,6 +91,7 @@ const BEFORE_ALL: SlotResult = {
   timeMs: 0,
   ballot: NO_RANK,
   hasMark: false,
+  isOld: false,
   epochFrom: 1,
   quotas: new Map(),
   access: { isOn: undefined, tokens: new Map(), users: new Map(), roles: new Map() },
@@ -98,6 +101,7 @@ export class ChosenLog {
   readonly #chosen: ReadonlyMap<Slot, Command>;
   readonly #probes: Probes;
   readonly model: StoreModel;
+  authorlessUpTo = 0;
   readonly #results: SlotResult[] = [BEFORE_ALL];
   readonly #slotOf = new Map<string, Slot>();
   readonly #idempotency: IdempotencyModel;
@@ -161,6 +165,11 @@ export class ChosenLog {
     return all.filter(({ revision }) => revision > after && revision <= upTo);
   }
 
+  /** A legacy store has applied the revisions up to this one, and it keeps no authors. */
+  forgetAuthors(revision: number): void {
+    this.authorlessUpTo = Math.max(this.authorlessUpTo, revision);
+  }
+
   /** I23: the changes above the revision `after`, up to another revision that exists, in order. */
   changesAfter(after: number, upTo: number): readonly RevisionChange[] {
     while (this.resultOf(this.#results.length) !== undefined);
@@ -211,7 +220,8 @@ export class ChosenLog {
     const { state: access } = this.model.access;
     const epochFrom = command.type === 'stop' ? slot + 1 : before.epochFrom;
     const state = { hash, revision, compactedRevision, timeMs, ballot, epochFrom, access };
-    return { slot, commands, revisions, hasMark, quotas: this.model.quotas, ...state };
+    const isOld = (this.#level ?? this.#firstLevel()) < 8;
+    return { slot, commands, revisions, hasMark, isOld, quotas: this.model.quotas, ...state };
   }
 
   get #hasMark(): boolean {

@@ -55,6 +55,10 @@ export class ClusterTimes {
     if (atMs !== undefined) this.#behindMs = Math.max(this.#behindMs, atMs - timeMs);
   }
 
+  stamped(timeMs: number): void {
+    this.#highestMs = Math.max(this.#highestMs, timeMs);
+  }
+
   becameLeader(id: ReplicaId, clockMs: number): void {
     this.#terms.set(id, { sinceMs: clockMs, fromMs: this.#highestMs });
   }
@@ -68,7 +72,7 @@ export class ClusterTimes {
         `${stampMs} at replica ${self}, not ${most}`,
       );
     }
-    this.#highestMs = Math.max(this.#highestMs, stampMs);
+    this.stamped(stampMs);
   }
 }
 

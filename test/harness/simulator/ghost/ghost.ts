@@ -123,6 +123,11 @@ export class Ghost {
     this.epochs.membership(membership);
   }
 
+  /** A leader that the ghost has not seen has stamped a command with this cluster time. */
+  stamped(timeMs: number): void {
+    this.#times.stamped(timeMs);
+  }
+
   booted(id: ReplicaId, boot: number): void {
     this.epochs.booted(id);
     this.#replicaProbes.booted(id);
@@ -138,6 +143,7 @@ export class Ghost {
     if (event.type === 'role' && event.role === 'candidate') this.campaigns += 1;
     if (event.type === 'snapshot' && event.fact === 'installed') {
       this.#compactions.installed(id, event.slot, this.#states.appliedUpTo(id));
+      if (this.log.resultOf(event.slot)?.isOld) this.#probes.reached('snapshotOfOldEpoch');
     }
     if (event.type === 'damagedState') {
       this.damagedStates += 1;
@@ -194,6 +200,7 @@ export class Ghost {
     const checks = new StepChecks({
       ...shared,
       followerReads: this.#followerReads,
+      probes: this.#probes,
       id,
       replica,
       clock,

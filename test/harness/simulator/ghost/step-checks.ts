@@ -2,13 +2,15 @@
  * Checks each step of one replica's core: its input, its state, and the effects that it wants.
  */
 import type { Ballot, ReplicaId } from '../../../../src/paxos/ballot.ts';
-import type { Slot } from '../../../../src/paxos/command.ts';
+import { levelOf } from '../../../../src/paxos/cluster-level.ts';
+import type { Command, Slot } from '../../../../src/paxos/command.ts';
 import type { CoreState } from '../../../../src/paxos/core-state.ts';
 import type { Effect, Input, LogRecord, RoleName } from '../../../../src/paxos/effects.ts';
 import type { Message, PromiseMessage, ReadIndexed } from '../../../../src/paxos/messages.ts';
 import type { StepWatcher } from '../../../../src/replica/ports.ts';
 import type { Clock } from '../../../../src/runtime/clock.ts';
 import type { Replica } from '../../../../src/replica/replica.ts';
+import type { Probes } from '../probes/probes.ts';
 import { type ClusterTimes, mayBeginLifetime } from './cluster-times.ts';
 import type { EpochGhost, Epochs } from './epochs.ts';
 import type { FollowerReads } from './follower-reads.ts';
@@ -34,6 +36,7 @@ export interface StepChecksParts {
   readonly clock: Clock;
   readonly leases: Leases;
   readonly followerReads: FollowerReads;
+  readonly probes: Probes;
 }
 
 export class StepChecks implements StepWatcher {
@@ -142,9 +145,19 @@ export class StepChecks implements StepWatcher {
     if (!isFetched && ballot.leader === id) {
       proposals.attempt(slot, ballot, command);
       campaigns.proposed(slot, ballot, command);
+      if (levelOf(core.membership) < 8) this.#checkOldProposal(core, slot, command);
     }
     if (input.type === 'message' && input.message.type === 'accept')
       resources.checkAccept(core, slot);
+  }
+
+  /** I33: in an old epoch, a leader's own proposals are no-ops and the stop that ends it. */
+  #checkOldProposal({ role, self }: CoreState, slot: Slot, command: Command): void {
+    const isOwn = role.name === 'leader' && slot > role.firstOwnSlot;
+    if (command.type === 'noop' || (command.type === 'stop' && levelOf(command.membership) > 8))
+      return;
+    if (isOwn) violate('I33: nothing is written in an old epoch', `slot ${slot}, replica ${self}`);
+    this.#parts.probes.reached(command.type === 'stop' ? 'oldStopInherited' : 'oldBatchInherited');
   }
 
   /** I9: if a vote makes a leader consider a slot chosen, it has a quorum of votes. */

@@ -15,6 +15,7 @@
  *                 2 rounds of the bootstrap
  *   a snapshot    5 times 20 ms for each slot, since records may come one by one, twice the time
  *                 after which an unused snapshot is dropped, and all attempts to ask a dead peer
+ *   an old epoch  two rounds of probes, each with one that is never answered
  *   20 ms a slot  to read, transfer, write and apply it alone, on a healed network and disk
  */
 import { ASK_MS } from '../../../../src/repair/readmission.ts';
@@ -45,7 +46,7 @@ export class LivenessBounds {
 
   /** T_bound. */
   recoveryMs(slots: number): number {
-    const { deadlineMs, launcherMs, limits } = this.#plan;
+    const { deadlineMs, launcherMs, limits, oldLevel, replicas } = this.#plan;
     const { diskTimeoutMs, requestSweepMs, statusMs } = limits;
     const byClocks = diskTimeoutMs + GOSSIPS * statusMs + 2 * (deadlineMs + requestSweepMs);
     return (
@@ -53,6 +54,7 @@ export class LivenessBounds {
       byClocks / (1 - this.#plan.clockDrift) +
       (FETCH_MS + BOOTSTRAP_MS + LAUNCHES * launcherMs) +
       this.#snapshotMs(slots) +
+      (oldLevel > 0 ? 2 * (replicas * BOOTSTRAP_MS + FETCH_MS) : 0) +
       SLOT_MS * slots
     );
   }

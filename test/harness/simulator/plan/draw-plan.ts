@@ -69,6 +69,7 @@ export function drawPlan(random: Random, options: PlanOptions = {}): Plan {
     ...NO_TOKENS,
     ...NOT_EXTENDED,
     ...PLAIN_STATE,
+    oldLevel: 0,
     stopEveryMs: 0,
     orderEveryMs: 0,
     strangers: 0,

@@ -101,6 +101,8 @@ export interface Plan
   readonly history: Required<Pick<StateOptions, 'historyMs' | 'historyRevisions' | 'historyBytes'>>;
   /** Whether messages travel as the bytes of real frames. */
   readonly framed: boolean;
+  /** The level at which a killed cluster was founded, from which the world starts (`old-epoch/`). 0: none. */
+  readonly oldLevel: number;
   /** Takes the place of the random faults (`directed/`). */
   readonly directed?: DirectedName;
   /** The replicas' setting. Only directed worlds and swarm worlds turn it on. */

@@ -1,6 +1,6 @@
 /**
  * Special worlds: some use read leases, misplace records on disks, let nearly all replicas rejoin,
- * run two versions, ask clients for tokens, or use the operations of etcd. Each kind is drawn
+ * run two versions, start from an old epoch, ask clients for tokens, or use the operations of etcd. Each kind is drawn
  * from its own random stream, so that the other worlds stay as they are.
  */
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
@@ -195,6 +195,19 @@ export function withVersions(random: Random, plan: Plan): Plan {
     upgradeEveryMs,
     goesBack,
   };
+}
+
+/** The share of the worlds that are not swarm worlds. */
+const FROM_OLD_EPOCH = 0.125;
+/** Those with the legacy store have the most to do. */
+const OLD_LEVELS = [1, 1, 2, 2, 3, 3, 4, 5, 6, 7] as const;
+
+/** A replica asks its peers for their versions directly, so no such world ends in a chain. */
+export const OLD_EPOCH = { ...ONE_VERSION, ...NO_TURNOVER, endsInChain: false } as const;
+
+export function withOldEpoch(random: Random, plan: Plan): Plan {
+  if (!random.chance(FROM_OLD_EPOCH)) return plan;
+  return { ...plan, ...OLD_EPOCH, oldLevel: random.pick(OLD_LEVELS) };
 }
 
 export const NO_TOKENS: TokenPlan = {

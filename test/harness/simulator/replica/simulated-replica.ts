@@ -5,6 +5,7 @@
 import type { InitialMember } from '../../../../src/host/bootstrap.ts';
 import type { HostOptions, StorageOpened } from '../../../../src/host/host-options.ts';
 import { Host } from '../../../../src/host/host.ts';
+import type { Notice } from '../../../../src/notices/notice.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import { NEWEST_LEVEL } from '../../../../src/paxos/cluster-level.ts';
 import type { Membership } from '../../../../src/paxos/membership.ts';
@@ -33,7 +34,7 @@ import { DEFAULT_REPLICA_LIMITS, type SnapshotLimits } from '../../../../src/rep
 import type { ScrubLimits } from '../../../../src/repair/scrub.ts';
 import { UNBOUNDED } from '../plan/replica-limits.ts';
 import { leaseMsOf, limitsOf } from '../plan/special-worlds.ts';
-import type { Probes } from '../probes/probes.ts';
+import type { ProbeName, Probes } from '../probes/probes.ts';
 import type { Random, RandomStreams } from '../random.ts';
 import { ProcessEnded, Processor } from '../time/processor.ts';
 import { ReplicaClock } from '../time/replica-clock.ts';
@@ -42,6 +43,12 @@ import type { ReplicaFact } from '../trace/trace-event.ts';
 import type { Trace } from '../trace/trace.ts';
 import { CLOSE_MS, Launcher } from './launcher.ts';
 import { readerOf } from './released-reader.ts';
+
+const UPGRADE_PROBES: { readonly [Code in Notice['code']]?: ProbeName } = {
+  conversion_needs_room: 'conversionLackedRoom',
+  upgrade_waits: 'upgradeAwaitedQuorum',
+  converting: 'conversionBegun',
+};
 
 export class SimulatedReplica {
   readonly id: ReplicaId;
@@ -61,6 +68,8 @@ export class SimulatedReplica {
   #scrubLimits: ScrubLimits;
   /** Keeps the replica down: it is broken for good, or must not vote with this disk. */
   staysDown = false;
+  /** Keeps the replica down: its machine has not got the new version yet (`old-epoch/`). */
+  awaitsUpgrade = false;
   host: Host | undefined;
   /** Called when it has fetched a whole snapshot, and begins to install it. */
   onInstalled: (() => void) | undefined;
@@ -121,7 +130,7 @@ export class SimulatedReplica {
   }
 
   start(): void {
-    if (this.staysDown || this.isUp) return;
+    if (this.staysDown || this.awaitsUpgrade || this.isUp) return;
     const { ghost, id, network, time } = this.#options;
     if (this.directory.beginRejoined()) this.#startOver();
     this.#boots += 1;
@@ -354,8 +363,12 @@ export class SimulatedReplica {
       stagedEngine: plan.engine,
       upgrade: {
         database: () => this.disk.state,
-        room: () => ({ diskBytes: UNBOUNDED, memoryBytes: UNBOUNDED }),
-        onStep: () => undefined,
+        room: () => ({ diskBytes: this.diskSpace.spareBytes, memoryBytes: UNBOUNDED }),
+        onStep: ({ code, text }) => {
+          const probe = UPGRADE_PROBES[code];
+          if (probe !== undefined) this.#options.probes.reached(probe);
+          this.#record('disk', text);
+        },
       },
       openStorage: (membership, done) => this.#openStorage(membership, done),
       onMembership: (membership) => {

@@ -24,6 +24,11 @@ function acceptOf(command: Accept['command']): Accept {
   return { type: 'accept', epoch: 1, ballot, slot: 1, command, chosenUpTo: 0 };
 }
 
+const giveStopTo = (level: number) => (): void =>
+  new ReleasedReader().message(
+    acceptOf({ type: 'stop', timeMs: 1, membership: { ...membership, level } }),
+  );
+
 const readMeta = (record: object) => (): void =>
   new ReleasedReader().meta(sealRecord(META_KEY, Buffer.from(JSON.stringify(record))));
 
@@ -48,10 +53,6 @@ describe('a replica of the last release', () => {
   });
 
   test('knows its own level, and never receives a later one', () => {
-    const giveStopTo = (level: number) => (): void =>
-      new ReleasedReader().message(
-        acceptOf({ type: 'stop', timeMs: 1, membership: { ...membership, level } }),
-      );
     expect(giveStopTo(RELEASED_LEVEL)).not.toThrow();
     expect(giveStopTo(NEWEST_LEVEL)).toThrow(/^I27: .*level/);
   });
