@@ -39,6 +39,7 @@ interface WorldOptions {
   readonly replicaLimits?: Partial<ReplicaLimits>;
   readonly history?: Partial<Plan['history']>;
   readonly isGuarded?: boolean;
+  readonly defaultConsistency?: 'lease';
 }
 
 export interface CallOptions {
@@ -200,7 +201,8 @@ export class ServiceWorld {
       leaderlessMs: 3_000,
       ...this.#options.limits,
     };
-    const api = createApiContext({ replica, clock, limits });
+    const { defaultConsistency = 'linearizable' } = this.#options;
+    const api = createApiContext({ replica, clock, limits, defaultConsistency });
     const port = new PortContext({ api, replica, clock, limits });
     const handlers = {
       ...watchService(),

@@ -273,6 +273,9 @@ test.each([
   expect(reasons()).toMatch(
     new RegExp(`^suspect: .*; peers cannot fetch its state either: ${why}`),
   );
+  expect(world.host(damaged).status().reasonCodes).toMatchObject([
+    { code: 'suspect', values: { cause: { code: 'log_damaged' } } },
+  ]);
   world.runMs(LIMIT_MS);
   expect(world.replicas.map(({ host }) => host?.status().ready)).toEqual([false, false, false]);
   expect(world.store(struck).item('late19')).toBeUndefined();

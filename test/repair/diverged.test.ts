@@ -1,5 +1,6 @@
 /** A replica whose peers contradict it serves its own state no more, whenever it crashes. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { Disagreement } from '../../src/paxos/disagreement.ts';
 import { CalmWorld, put } from '../replica/calm-world.ts';
 
 function contradicted(by: 'the leader' | 'both peers') {
@@ -53,4 +54,23 @@ test('a watch reports no change from a state in doubt', () => {
   watch.pull((error, result) => pulled.push(error?.message, result));
   world.until(() => pulled.length > 0, 'pull');
   expect(pulled).toEqual([expect.stringContaining('in doubt'), { type: 'changes', changes: [] }]);
+});
+
+test('a replica whose log contradicts the leader takes the state of a peer, and reports no damage', () => {
+  const world = new CalmWorld().start();
+  world.answered(world.write(world.leader, put('key')));
+  world.runMs(2_000);
+  const [id = 0] = world.followers;
+  const { directory } = world.replica(id);
+  // The observer would take the planted disagreement for a bug.
+  const events = vi.spyOn(world.ghost, 'event').mockReturnValue();
+  world.host(id).write(put('a'), { deadlineMs: 1_000 }, () => {
+    throw new Disagreement(2, 'another command was chosen');
+  });
+  world.until(() => directory.diverged.marked !== undefined, 'mark');
+  expect(directory.diverged.marked).toEqual({ slot: 2 });
+  world.until(() => (world.replica(id).host?.replica?.store.base ?? 0) > 0, 'repair', 20_000);
+  const types = events.mock.calls.map(([, { type }]) => type);
+  expect(types).toContain('diverged');
+  expect(types).not.toContain('damagedState');
 });

@@ -164,3 +164,15 @@ test('under load, a wrong state is found although no two replicas report at the 
   }
   expect(reasons).toHaveLength(1);
 });
+
+test('after a restart, it reports no slot from before its start', () => {
+  const own = new Divergence({
+    forks: { isInDoubt: false, warning: undefined },
+    self: 1,
+    membership: new Cores({ replicas: 3 }).membership,
+    start: { slot: 5, hash: 'a' },
+    onDiverged: () => undefined,
+  });
+  own.hear(2, { slot: 5, hash: 'x' });
+  expect(own.nextReport()).toEqual({ slot: 5, hash: 'a' });
+});

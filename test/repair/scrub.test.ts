@@ -158,3 +158,39 @@ test('a serving replica wakes up rarely for its scrub, and keeps the rate of its
   expect(readBytes - before).toBe((timer.everyMs / TICK_MS) * 1_000);
   scrub.close();
 });
+
+test.each([
+  ['at once', false],
+  ['when its read has ended', true],
+])('a scrub that is stopped closes its view of the state %s', (_, isReading) => {
+  const reads: (() => void)[] = [];
+  let closed = 0;
+  const read: ScrubPass['read'] = (bytes, done) =>
+    void reads.push(() => done(undefined, { bytes, isLast: false }));
+  const ticks: (() => void)[] = [];
+  const scrub = new Scrub({
+    store: { openScrub: () => ({ read, close: () => void (closed += 1) }) },
+    clock: { nowMs: () => 0 },
+    scheduler: {
+      every: (_ms, run) => {
+        ticks.push(run);
+        return () => undefined;
+      },
+      defer: (run) => run(),
+    },
+    tickMs: TICK_MS,
+    limits: LIMITS,
+    watchDisk: () => () => undefined,
+    onServable: () => undefined,
+    onWhole: () => undefined,
+    onDamaged: ({ message }) => expect.unreachable(message),
+    onFatal: ({ message }) => expect.unreachable(message),
+  });
+  // A serving replica pauses after each read.
+  ticks[0]?.();
+  if (!isReading) reads.pop()?.();
+  scrub.close();
+  expect(closed).toBe(isReading ? 0 : 1);
+  reads.pop()?.();
+  expect(closed).toBe(1);
+});

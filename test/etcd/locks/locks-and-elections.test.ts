@@ -1,4 +1,6 @@
 import { describe, expect, test, vi } from 'vitest';
+import { DEFAULT_API_LIMITS } from '../../../src/api/limits.ts';
+import type { Rules } from '../../../src/kv/access/rules.ts';
 import { bytes, type CallOptions, type Client, ServiceWorld, text } from '../service-world.ts';
 
 const name = bytes('job');
@@ -220,4 +222,44 @@ describe('at a distant follower', () => {
     unlock(world, 'job/1');
     expect(keysOf(second)).toEqual(['job/2']);
   });
+});
+
+test('of keys that join a queue in one transaction, the first in key order leads', () => {
+  const world = new ServiceWorld();
+  // While a call waits, the replica follows the changes of the queue, and does not read it again.
+  world.begin('Observe', { name });
+  world.settle();
+  const content = { value: bytes(''), contentType: '' };
+  const whenMet = ['job/b', 'job/a'].map((key) => ({ type: 'put', key, ...content }) as const);
+  world.write({ type: 'transaction', guards: [], whenMet });
+  const leader = world.ask('Leader', { name });
+  expect(typeof leader === 'string' ? leader : text(leader.kv?.key)).toBe('job/a');
+});
+
+test('a refused contender is told which right it lacks', () => {
+  const world = new ServiceWorld({ isGuarded: true });
+  const lacked = (token: string, rules: Rules) => {
+    const { failure } = lock(world, 0, { token: world.createToken(token, rules) });
+    return failure?.metadata['synod-missing-right'];
+  };
+  expect(lacked('a', [{ allow: 'write', leases: true }])).toBe('write keys:job/');
+  expect(lacked('b', [{ allow: 'write', keys: 'job/' }])).toBe('write leases:own');
+});
+
+test('an observer whose replica is cut off gets the leader when it is back', () => {
+  const world = new ServiceWorld();
+  campaign(world, 1, 'a');
+  world.isolate(world.follower);
+  const observer = world.begin('Observe', { name });
+  world.runMs(DEFAULT_API_LIMITS.requestMs + 1_000);
+  world.heal();
+  world.until(() => observer.responses.length > 0 || observer.call.isOver);
+  expect(observer.responses.map(({ kv }) => text(kv?.value))).toEqual(['a']);
+});
+
+test('Leader reads with the default consistency of the server', () => {
+  const world = new ServiceWorld({ defaultConsistency: 'lease' });
+  const read = vi.spyOn(world.cluster.host(world.follower), 'read');
+  world.ask('Leader', { name });
+  expect(read.mock.calls.map(([{ consistency }]) => consistency)).toEqual(['lease']);
 });

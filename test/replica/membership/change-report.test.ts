@@ -8,6 +8,7 @@ import { ZERO_BALLOT } from '../../../src/paxos/ballot.ts';
 import type { Probed } from '../../../src/transport/membership-request.ts';
 import { checkChange } from '../../../src/replica/membership/change-report.ts';
 import { Cores } from '../../paxos/cores.ts';
+import { membershipOf, statusOf } from './statuses.ts';
 
 const ADDRESS = { peerUrl: 'http://elsewhere:1', clientUrl: 'http://elsewhere:2' };
 const cores = new Cores({ replicas: 3 });
@@ -97,4 +98,26 @@ test('warns if the next quorum needs a voter whose disk is full', () => {
   expect(checked([1, 3], OWN, undefined, 3)).toMatchObject({
     warnings: [expect.stringContaining('the disk of replica 3 is full')],
   });
+});
+
+test.each([
+  [false, [{ code: 'change_stalls_writes', values: { stallMs: 700, replicas: [3] } }]],
+  [true, []],
+])('warns that writes wait for a read lease unless its holder is heard: %s', (reachable, codes) => {
+  const present = membershipOf('vvv');
+  const next = {
+    ...present,
+    members: present.members.map((one) => ({ ...one, readLeaseMs: 700 })),
+  };
+  const report = checkChange({
+    core: { ...cores.core(1), membership: present },
+    order: { type: 'readLease', id: 1, readLeaseMs: 700 },
+    next,
+    members: [statusOf(1), statusOf(2), statusOf(3, { reachable })],
+    stalled: [],
+    probed: undefined,
+    version: '',
+    wallMs: 0,
+  });
+  expect(report).toMatchObject({ warningCodes: codes });
 });

@@ -1,9 +1,10 @@
 /** A change of the members needs quorums that can vote now, whoever began it. */
-import { describe, expect, test } from 'vitest';
+import { assert, describe, expect, test } from 'vitest';
 import { DEFAULT_CORE_LIMITS } from '../../../src/paxos/core-limits.ts';
 import type { MembershipOutcome } from '../../../src/transport/membership-request.ts';
 import type { SimulatedReplica } from '../../harness/simulator/replica/simulated-replica.ts';
-import { CalmWorld, Pending, put } from '../calm-world.ts';
+import { CalmWorld, memberOf, Pending, put } from '../calm-world.ts';
+import { misreport } from './misreported-members.ts';
 
 /** A cluster that needs each of its running voters, and a member without a vote. */
 function withReader(voters: number): { world: CalmWorld; reader: number } {
@@ -99,4 +100,62 @@ test('a suspect rejoins over links that are slower than the usual roll call', ()
   for (const replica of world.replicas) replica.start();
   world.untilReady([1, 2, 3], 120_000);
   expectRejoin(world, 180_000);
+});
+
+test('a roll call counts only votes for what this leader has proposed since it began', () => {
+  const world = new CalmWorld(3).start();
+  const { leader } = world;
+  const [dead = 0, other = 0] = world.followers;
+  expectWrites(world);
+  world.runMs(100);
+  world.replica(dead).crash();
+  const { replica } = world.host(leader);
+  const role = replica?.core.role;
+  assert(replica !== undefined && role?.name === 'leader');
+  const { rollCalls } = replica.health;
+  const voted = new Pending<ReadonlySet<number> | undefined>();
+  const deadlineAtMs = Infinity;
+  rollCalls.start({ role, deadlineAtMs, isEnough: () => false, done: (ids) => voted.settle(ids) });
+  const vote = { type: 'accepted', epoch: 1, ballot: role.ballot, slot: role.nextSlot } as const;
+  rollCalls.hear(dead, { ...vote, slot: vote.slot - 1 });
+  rollCalls.hear(dead, { ...vote, ballot: { ...role.ballot, round: role.ballot.round - 1 } });
+  expect(world.answered(voted)).toEqual([new Set([leader, other])]);
+});
+
+test('a member that accepts proposals does not get a vote while it lacks older slots', () => {
+  const { reader, world } = withReader(3);
+  misreport(world, reader, () => ({ chosenUpTo: 1 }));
+  expect(world.order({ type: 'promote', id: reader }).type).toBe('refused');
+});
+
+test('a voter that moves is excused from the roll call only if the leader cannot reach it', () => {
+  const world = new CalmWorld(5, {}, 0, undefined, { quorums: { phase1: 4, phase2: 2 } }).start();
+  const [moving = 0, dead = 0] = world.followers;
+  world.replica(dead).crash();
+  world.runMs(2_000);
+  world.replica(moving).hangDisk(Infinity);
+  const address = { peerUrl: memberOf(moving).peerUrl, clientUrl: 'http://moved:7600' };
+  expect(world.order({ type: 'move', id: moving, address }).type).toBe('refused');
+});
+
+test('the report of a change does not count on a voter whose disk is known to hang', () => {
+  const world = new CalmWorld(5).start();
+  const [hung = 0] = world.followers;
+  world.replica(hung).hangDisk(Infinity);
+  expectWrites(world);
+  world.runMs(6_000);
+  const reachable = [1, 2, 3, 4, 5].filter((id) => id !== hung);
+  expect(world.order({ type: 'priority', id: world.leader, priority: 1 })).toMatchObject({
+    report: { before: { reachable }, after: { reachable } },
+  });
+});
+
+test('no roll call delays a refusal if the voters for an election do not hear the leader', () => {
+  const world = new CalmWorld(5, {}, 0, undefined, { quorums: { phase1: 4, phase2: 2 } }).start();
+  const deaf = world.followers.slice(0, 2);
+  world.network.cut(deaf.flatMap((to) => world.replicas.map(({ id }) => [id, to] as const)));
+  world.runMs(2_000);
+  const sinceMs = world.time.nowMs();
+  expect(world.order({ type: 'priority', id: world.leader, priority: 1 }).type).toBe('refused');
+  expect(world.time.nowMs() - sinceMs).toBeLessThan(100);
 });
