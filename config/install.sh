@@ -8,6 +8,7 @@
 # the file beside the running version, checks the configuration with it, and then switches the link
 # /opt/synod/current. It restarts a running replica for a new version, setting, admin token or unit;
 # certificates and the secret only need a reload.
+# If the running cluster is too old for a rolling upgrade, it changes nothing, and names the two ways.
 # With --restore, it replaces the replica's data by what `synod init --restore` put in the folder.
 # After a power cut at any point, the old or the new version starts: run it again to complete it.
 set -eu
@@ -70,6 +71,19 @@ check_configuration() {
   ' "$synod" "$here/config.json"
 }
 
+# Runs "synod upgrade check" of the new version on the members that the installed configuration names.
+check_upgrade() {
+  urls=$(grep -oE '"clientUrl" *: *"[^"]*' /etc/synod/config.json | sed 's/.*"//' | paste -sd ,)
+  (cd /etc/synod && "$synod" upgrade check --endpoints "$urls" --token-file admin-token \
+    --cacert ca.crt --cert replica.crt --key replica.key)
+}
+
+refuse_rolling_upgrade() {
+  fail "nothing was changed: $1
+  With a pause: run \"sudo systemctl stop synod\" on every machine. Then run this script on each, one after the other.
+  Without a pause: install the file of 0.8.0 on one machine after the other, and run \"synod upgrade finish --yes\". Once \"synod health\" warns of no migration, run this script again."
+}
+
 # Makes $2 a link to $1, in one step.
 switch_link() {
   ln -sfn "$1" "$2.new"
@@ -125,7 +139,7 @@ is_older() {
 is_unedited() {
   case $(tr -d '\r' < "$1" | cksum) in
     # synod.service, then synod-backup.service
-    3156321308\ * | 3741073492\ * | 1440364454\ * | 3083152423\ * | 1917063361\ *) ;;
+    3156321308\ * | 3741073492\ * | 1440364454\ * | 3083152423\ * | 1917063361\ * | 1773067303\ *) ;;
     1934441430\ * | 4060388344\ * | 2584522270\ * | 4274815398\ *) ;;
     *) return 1 ;;
   esac
@@ -237,12 +251,25 @@ used=$(data_dir_of /etc/synod/config.json) named=$(data_dir_of "$(realpath "$her
   grep -qs '^SYNOD_DATA_DIR=' /etc/synod/replica.env ||
   fail "the data is in $used, so with the new dataDir the replica would start empty. Nothing was changed: set dataDir back. To use another disk, mount it at /var/lib/synod"
 version=$("$synod" version)
+! is_older "$version" 0.8.0 ||
+  fail "this script cannot install version $version, so nothing was changed: use the config/install.sh of that version"
+installed=$({ /usr/local/bin/synod version || synod version; } 2> /dev/null || true)
+if [ $restore = no ] && [ -s /etc/synod/config.json ] && ! is_older "$version" 0.9.0; then
+  said=$(check_upgrade 2>&1) || {
+    status=$?
+    said=$(printf '%s\n' "$said" | sed -n 's/^synod: //p' | tail -n 1)
+    [ $status != 8 ] || refuse_rolling_upgrade "$said."
+    if is_older "$installed" 0.9.0 && systemctl is-active --quiet synod; then
+      refuse_rolling_upgrade "the running replica may be too old for a rolling upgrade, and asking it has failed: $said."
+    fi
+  }
+fi
 
-# The folder has the unit of the version that wrote it. This version's unit starts all earlier ones.
+# The folder has the unit of the version that wrote it, which may not be this one.
 package=$(dirname "$(realpath "$synod")")/..
 [ -d "$package/config" ] || package=$package/..
 unit=$here/synod.service
-if is_older "$version" 0.8.0 || [ ! -e "$package/config/synod.service" ]; then
+if [ ! -e "$package/config/synod.service" ]; then
   package=
 elif is_unedited "$unit"; then
   unit=$package/config/synod.service
@@ -309,7 +336,7 @@ if [ $# = 1 ]; then
   # A power cut must not leave a link to files that are not on the disk.
   sync -f "$unpacked"
   trap - EXIT
-  if is_older "$version" "$(/usr/local/bin/synod version 2> /dev/null)"; then direction=back; else direction=forward; fi
+  if is_older "$version" "$installed"; then direction=back; else direction=forward; fi
 fi
 # A version accepts the settings of earlier ones, so the newer of the two runs in between.
 [ $direction != forward ] || switch_version
@@ -321,7 +348,10 @@ put "$here/config.json" /etc/synod/config.json
 [ $direction != back ] || switch_version
 put "$unit" $units/synod.service
 systemctl daemon-reload
-advice="see \"journalctl -u synod\"${previous:+. The new version is installed. To go back, run: ln -sfn $previous $releases/current && systemctl restart synod}"
+advice='see "journalctl -u synod"'
+# This unit does not start an older version.
+[ -z "$previous" ] || is_older "$installed" 0.8.0 ||
+  advice="$advice. The new version is installed. To go back, run: ln -sfn $previous $releases/current && systemctl restart synod"
 if ! systemctl is-active --quiet synod; then
   systemctl enable --quiet synod
   sync -f $units
@@ -340,7 +370,8 @@ fi
 probe $goal 120 || fail "the replica has ended, or its /$goal has failed for two minutes: $advice"
 # This is no failure, because the first replica of a stopped cluster has to wait for the others.
 if [ $served = yes ] && [ $goal = livez ] && ! probe readyz 5; then
-  echo 'Warning: the replica is not ready. Restart no running replica until "synod health" passes.' >&2
+  echo 'Warning: the replica is not ready. Go on with the machines that are stopped, but restart no running replica until "synod health" passes.' >&2
+  systemctl show --value -p StatusText synod >&2
 fi
 rm -f $pending
 # A backup process of the old version cannot read the backups of an upgraded cluster, and one

@@ -109,6 +109,10 @@ archive:
   podLabels: {}
   podAnnotations: {}
 
+# A cluster that is too old for a rolling upgrade is refused. With the version that the refusal
+# names, all its replicas stop at once instead. Other upgrades ignore this.
+pauseFor: ''
+
 restore:
   # An archive or a backup in S3, or a file that you will copy to /data of the first pod.
   from: ''

@@ -360,11 +360,17 @@ function addQuorumCommands(program: StrictCommand): void {
 
 function addUpgradeCommands(program: StrictCommand): void {
   const upgrade = declare(program, {
-    usage: 'upgrade [finish]',
+    usage: 'upgrade [check|finish]',
     summary: 'show the versions, or finish an upgrade',
     examples: [['upgrade', '']],
   });
   runs(upgrade, async () => (await import('./cluster/upgrade.ts')).upgrade);
+  const check = declare(upgrade, {
+    usage: 'check',
+    summary: 'exit with 8 if this version cannot upgrade the cluster without a pause',
+    examples: [['upgrade check', "with the new version's command"]],
+  });
+  runs(check, async () => (await import('./cluster/upgrade.ts')).check);
   const finish = declare(upgrade, {
     usage: 'finish',
     summary: "enable the new version's features; irreversible",

@@ -6,6 +6,7 @@ import type { Hook } from './hook.ts';
 import {
   checkCredentials,
   checkDeclarations,
+  checkLevel,
   checkName,
   checkRecord,
   checkSelector,
@@ -28,6 +29,7 @@ const STEPS = [
   checkTokenSecrets,
   provideSecrets,
   checkCredentials,
+  checkLevel,
   checkDeclarations,
   endOtherJobs,
   // They may have changed the record until now.

@@ -5,6 +5,7 @@ import { hasSecret } from './declarations.ts';
 import { refuseTakenNames } from './declared-access.ts';
 import type { Hook } from './hook.ts';
 import { INSTANCE } from './object-schemas.ts';
+import { mustPause } from './old-cluster.ts';
 import { askIfReachable } from './optional-question.ts';
 import { GUIDE } from './release.ts';
 import { DONE, type Progress } from './steps.ts';
@@ -128,6 +129,15 @@ export async function checkCredentials(hook: Hook): Promise<Progress> {
     if (refusal !== undefined)
       throw new UsageError(`${name} ${refusal}`, `see "Use your own Secrets" in ${GUIDE}`);
   }
+  return DONE;
+}
+
+/** If no replica answers here, the Job `apply` asks again before it stops one. */
+export async function checkLevel(hook: Hook): Promise<Progress> {
+  const ready = (await hook.objects.pods()).filter(({ state }) => state === 'ready');
+  if (ready.length === 0 || !(await keepsCluster(hook))) return DONE;
+  const replicas = await hook.connect();
+  mustPause(hook.plan, await Promise.all(ready.map(({ id }) => replicas.viewOf(id))));
   return DONE;
 }
 

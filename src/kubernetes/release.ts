@@ -40,6 +40,8 @@ const planSchema = releaseSchema.extend({
   archive: z.object({ to: z.string(), name: z.string() }),
   ...DECLARATIONS,
   restore: z.object({ from: z.string(), to: z.coerce.string(), replaces: z.string() }),
+  /** The version for which all replicas may stop at once (old-cluster.ts). */
+  pauseFor: z.string(),
   auth: secretSchema,
   tls: secretSchema.extend({ hosts: z.array(z.string()) }),
   /** The names of the release's other Jobs. */

@@ -1,8 +1,9 @@
 /** What the Jobs ask of the replicas, as the admin. They bypass the Service, which may be closed. */
 import { applyMembers } from '../cli/cluster/apply/reconciliation.ts';
+import type { UpgradeView } from '../cli/cluster/upgrade-obstacle.ts';
 import { type Client, connect, SynodError } from '../client/client.ts';
 import type { ListedToken, NewToken, Token } from '../client/routes/auth.ts';
-import type { ClusterStatus, Member } from '../client/routes/cluster.ts';
+import type { ClusterStatus } from '../client/routes/cluster.ts';
 import type { Quota, QuotaLimits } from '../client/routes/quotas.ts';
 import { CommandError, EXIT, UsageError } from '../process/exit-status.ts';
 import { messageOf } from '../runtime/errors.ts';
@@ -12,9 +13,7 @@ import { idsUpTo, type PodMember } from './release.ts';
 import type { Credentials } from './secrets.ts';
 
 /** The cluster as one replica sees it. */
-export interface View extends Pick<ClusterStatus, 'ready' | 'reasons' | 'leader' | 'level'> {
-  readonly members: readonly Pick<Member, 'id' | 'role' | 'reachable'>[];
-}
+export interface View extends UpgradeView, Pick<ClusterStatus, 'reasons' | 'leader'> {}
 
 export type Replicas = Pick<PodReplicas, keyof PodReplicas>;
 
@@ -29,7 +28,8 @@ const STATUS_MS = 2_000;
 const APPLY_MS = 60_000;
 
 export function unready(reason: string): View {
-  return { ready: false, reasons: [reason], leader: null, level: 0, members: [] };
+  const unknown = { leader: null, level: 0, members: [], quorums: null, replica: 0 };
+  return { ready: false, reasons: [reason], ...unknown };
 }
 
 export class PodReplicas {

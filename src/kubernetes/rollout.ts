@@ -6,6 +6,7 @@ import { applyAccess } from './declared-access.ts';
 import type { Hook } from './hook.ts';
 import { applyMemberSettings } from './member-settings.ts';
 import type { Pod } from './object-schemas.ts';
+import { mustPause } from './old-cluster.ts';
 import { GUIDE, MAX_REPLICAS } from './release.ts';
 import { type Replicas, unready, type View } from './replicas.ts';
 import { DONE, type Progress } from './steps.ts';
@@ -38,7 +39,6 @@ async function rollOut(
     ({ id, state }) => id <= plan.replicas && state !== 'terminating',
   );
   await objects.setServing(pods, !isGrowing);
-  if (pods.length < plan.replicas) return 'waiting for pods to be created';
   const replicas = await connect();
   const all = await Promise.all(
     pods.map(async (pod) => ({
@@ -47,6 +47,17 @@ async function rollOut(
     })),
   );
   const outdated = all.filter((one) => one.revision !== revision);
+  // This comes before any wait for a pod, so that a dead node does not keep the others stopped.
+  if (
+    mustPause(
+      plan,
+      all.map(({ view }) => view),
+    )
+  ) {
+    for (const pod of outdated) await objects.deletePod(pod);
+    return 'stopping all replicas, which start again with the new version';
+  }
+  if (pods.length < plan.replicas) return 'waiting for pods to be created';
   const idle = outdated.find((one) => isGrowing || isDispensable(one, all));
   if (idle !== undefined) {
     await (idle.state === 'ready' && !isGrowing ? objects.evict(idle) : objects.deletePod(idle));

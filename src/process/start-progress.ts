@@ -8,8 +8,8 @@ import { hasCode } from '../notices/notice.ts';
 
 /** How long a start goes on without progress. */
 const PATIENCE_MS = {
-  /** Somebody has yet to start the other machines, or to add this one. */
-  asNewReplica: 3_000,
+  /** Somebody has yet to start the other machines, to add this one, or to make room. */
+  forOperator: 3_000,
   withoutMajority: 10_000,
   withMajority: 60_000,
 } as const;
@@ -25,10 +25,15 @@ export class StartProgress {
     if (status.ready || hasCode(reasons, 'removed')) return true;
     if (this.#hasMoved(status) || this.#movedAtMs === undefined) this.#movedAtMs = nowMs;
     if (hearsMajority(status)) this.#heardAtMs = nowMs;
-    const isNew = hasCode(reasons, 'awaiting_members', 'awaiting_versions', 'refused_until_added');
+    const needsOperator = hasCode(
+      reasons,
+      'awaiting_members',
+      'awaiting_versions',
+      'refused_until_added',
+    );
     const aloneMs = nowMs - Math.max(this.#movedAtMs, this.#heardAtMs);
     return (
-      aloneMs >= (isNew ? PATIENCE_MS.asNewReplica : PATIENCE_MS.withoutMajority) ||
+      aloneMs >= (needsOperator ? PATIENCE_MS.forOperator : PATIENCE_MS.withoutMajority) ||
       nowMs - this.#movedAtMs >= PATIENCE_MS.withMajority
     );
   }

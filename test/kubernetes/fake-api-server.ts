@@ -168,7 +168,9 @@ export class FakeApiServer {
   #terminate(pod: ModelPod): void {
     const cluster = this.#cluster;
     const down = [...cluster.members.keys()].filter((id) => !cluster.votes(id));
-    if (this.record?.['phase'] === 'running' && cluster.votes(pod.id) && down.length > 0)
+    // old-cluster.test.ts checks when a cluster below level 8 may stop.
+    const mustServe = this.record?.['phase'] === 'running' && cluster.level >= 8;
+    if (mustServe && cluster.votes(pod.id) && down.length > 0)
       cluster.violations.push(`${pod.id} was stopped while ${down.join()} was down`);
     pod.isTerminating = true;
   }

@@ -8,7 +8,7 @@ export interface ModelPod {
   readonly uid: string;
   /**
    * With the image `deaf`, a replica runs and reaches no peer. With `hidden`, it is ready, but no Job
-   * reaches it. With `crashing`, it does not run.
+   * reaches it. With `crashing`, it does not run. `old` is 0.8.0.
    */
   readonly image: string;
   stage: 'pending' | 'preparing' | 'running' | 'crashing';
@@ -32,7 +32,10 @@ export class ModelCluster {
   /** The clusters that have ever run. `members` are those of the last. */
   readonly started: string[] = [];
   members = new Map<number, 'voter' | 'joining'>();
-  level = 7;
+  /** Below 8, a replica works only with those of its own version, and a new quorum raises it. */
+  level = 8;
+  /** The replicas of 0.8.0 that have yet to migrate. */
+  migrating: readonly number[] = [];
   access = emptyAccess();
   /** What a restore brings back. By default, the last state. */
   archived: ModelAccess | undefined;
@@ -73,20 +76,36 @@ export class ModelCluster {
 
   /** What the leader does by itself: it readmits an empty member, and promotes a joining one. */
   advance(id: number): void {
+    const upgraded = [...this.members.keys()].filter(
+      (one) => this.#answers(one) && !this.#isOld(one),
+    );
+    if (this.level < 8 && 2 * upgraded.length > this.members.size) this.level = 9;
     if (!this.#hasQuorum() || !this.members.has(id) || !this.#answers(id)) return;
     const volume = this.volumeOf(id);
     this.members.set(id, volume.replica === undefined ? 'joining' : 'voter');
     volume.replica ??= this.id;
   }
 
-  viewOf(id: number): View {
-    const ready = this.votes(id) && this.#hasQuorum();
+  viewOf(replica: number): View {
+    const ready = this.votes(replica) && this.#hasQuorum();
     const members = [...this.members].map(([id, role]) => ({
       id,
       role,
       reachable: this.#isUp(id),
+      version: this.#isOld(id) ? '0.8.0' : '0.9.0',
     }));
-    return { ready, reasons: [], leader: ready ? 2 : null, level: this.level, members };
+    const quorum = Math.floor(members.length / 2) + 1;
+    const migration = { code: 'state_migration', values: {}, text: '' };
+    return {
+      replica,
+      ready,
+      reasons: [],
+      warningCodes: this.migrating.includes(replica) && this.#isOld(replica) ? [migration] : [],
+      leader: ready ? 2 : null,
+      level: this.level,
+      quorums: { phase1: quorum, phase2: quorum },
+      members,
+    };
   }
 
   /** Adds or removes one member. Returns false if there is nothing left to do. */
@@ -110,7 +129,12 @@ export class ModelCluster {
   }
 
   #isUp(id: number): boolean {
+    if (this.level !== 8 && this.#isOld(id) !== this.level < 8) return false;
     return this.#answers(id) && this.members.has(id) && this.volumeOf(id).replica === this.id;
+  }
+
+  #isOld(id: number): boolean {
+    return this.pods.get(id)?.image === 'old';
   }
 
   #hasQuorum(): boolean {

@@ -40,6 +40,7 @@ export interface Command extends Partial<Plan['restore']> {
   readonly members?: Plan['members'];
   readonly archive?: string;
   readonly size?: string;
+  readonly pauseFor?: string;
 }
 
 export const PLAN: Plan = {
@@ -50,6 +51,7 @@ export const PLAN: Plan = {
   checksum: '',
   isRollback: false,
   restore: { from: '', to: '', replaces: '' },
+  pauseFor: '',
   auth: { name: 'auth', isGenerated: false },
   tls: { name: 'tls', isGenerated: false, hosts: [] },
   defaultName: 'synod',
@@ -94,6 +96,7 @@ function planOf(command: Command): Plan {
     ...PLAN,
     replicas: command.replicas ?? 3,
     restore: { from, to, replaces },
+    pauseFor: command.pauseFor ?? '',
     storage: { ...PLAN.storage, size: command.size ?? PLAN.storage.size },
     archive: { to: archive, name: archive && `chart:${archive}` },
     tokens: Object.fromEntries(tokens.map((name) => [name, tokenOf(name, command)])),

@@ -4,6 +4,7 @@ import { cpSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { inspectNode } from '../../scripts/package/standalone-file.ts';
+import { LAST_RELEASE } from '../released/releases.ts';
 import { blocksOf, runOnMachines, whyNoMachines } from '../support/machines.ts';
 import {
   NPM_FILE,
@@ -19,6 +20,7 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 const LIMIT_MS = 580_000;
 const FILE = `${STANDALONE}.tar.gz`;
 const OLD_FILE = 'synod-0.6.0.tgz';
+const LAST_FILE = `synod-${LAST_RELEASE.version}.tgz`;
 
 /** Without an archive, the service takes hourly backups. */
 const BACKUP_SERVICE = blocksOf('backup', 'archive')
@@ -92,7 +94,7 @@ test("a minimal Debian without Node runs the guide's cluster, and bad files chan
 });
 
 /** `synod` is the command of 0.6.0, so the folders have its install.sh. */
-const THERE_AND_BACK = `
+const OLD_CLUSTER = `
   ${REFUSED}
   # runs ID UNIT VERSION NODE: what the service's process was started from.
   runs() {
@@ -118,6 +120,52 @@ const THERE_AND_BACK = `
   all_run 0.6.0 bin/node
   synod put before 1
   refused ${FILE} 'with the config/install.sh that is inside it'
+  for host in $HOSTS; do
+    tar -xzOf ${FILE} ${STANDALONE}/config/install.sh > synod-cluster/$host/install.sh
+    scp -rp synod-cluster/$host ${FILE} $host:
+  done
+  refused ${FILE} 'runs at level 6'
+  grep 'With a pause.*systemctl stop synod' refusal
+  grep 'Without a pause.*0.8.0.*upgrade finish' refusal`;
+
+const WITH_A_PAUSE = `
+  # Without an answer, the level is not taken for granted.
+  on 10.0.0.1 'sed -i.kept s/:7600/:7699/ /etc/synod/config.json'
+  refused ${FILE} 'may be too old'
+  on 10.0.0.1 mv /etc/synod/config.json.kept /etc/synod/config.json
+  # It is not enough to stop this machine.
+  ssh 10.0.0.1 sudo systemctl stop synod
+  refused ${FILE} 'runs at level 6'
+
+  ssh 10.0.0.2 sudo systemctl stop synod
+  machine cut 10.0.0.3
+  timeout 60 ssh 10.0.0.1 sudo sh 10.0.0.1/install.sh ${FILE} 2> warning
+  cat warning
+  grep 'not ready: .*too old for a rolling upgrade' warning
+  ssh 10.0.0.2 sudo sh 10.0.0.2/install.sh ${FILE}
+  eventually synod put between 2
+
+  machine boot 10.0.0.3
+  ssh 10.0.0.3 sudo sh 10.0.0.3/install.sh ${FILE}
+  all_run ${VERSION} libexec/node
+  synod put after 3
+  for key in before between after; do synod get $key; done`;
+
+const WITHOUT_A_PAUSE = `
+  # All at once, because npm is slow with this file.
+  install_last() {
+    set --
+    for host in $HOSTS; do
+      scp "$last/${LAST_FILE}" $host:
+      ssh $host sudo sh $host/install.sh ${LAST_FILE} &
+      set -- "$@" $!
+    done
+    for install; do wait $install; done
+    all_run ${LAST_RELEASE.version} bin/node
+  }
+  install_last
+  refused ${FILE} 'runs at level 6'
+  synod upgrade finish --yes
 
   ${blocksOf('upgrading', 'install').join('')}
   all_run ${VERSION} libexec/node
@@ -131,23 +179,25 @@ const THERE_AND_BACK = `
   ssh 10.0.0.3 sudo sh 10.0.0.3/install.sh ${NPM_FILE}
   runs 3 synod ${VERSION} bin/node
 
-  # All at once, because npm is slow with this file.
-  for id in 1 2 3; do
-    ssh 10.0.0.$id sudo sh 10.0.0.$id/install.sh ${OLD_FILE} &
-    set -- "$@" $!
-  done
-  for install; do wait $install; done
-  all_run 0.6.0 bin/node
+  install_last
   [ "$(ssh 10.0.0.3 ls /opt/synod | grep -c release-)" = 2 ]
   synod put after 3
   for key in before between after; do synod get $key; done`;
 
-test('a cluster from the npm file of 0.6.0 moves to the standalone file and back', ({ skip }) => {
-  const why = whyNoMachines() ?? whyNoStandalone() ?? whyNoRelease(NPM_ONLY_RELEASE);
+test.for([
+  { way: 'with a pause, though a machine is down', script: WITH_A_PAUSE },
+  { way: 'through the last release, and goes back to that', script: WITHOUT_A_PAUSE },
+])('a cluster from the npm file of 0.6.0 is refused, and upgraded $way', ({ script }, { skip }) => {
+  const why =
+    whyNoMachines() ??
+    whyNoStandalone() ??
+    whyNoRelease(NPM_ONLY_RELEASE) ??
+    whyNoRelease(LAST_RELEASE.commit);
   skip(why !== undefined, why);
-  const start = `released='${packedRelease(NPM_ONLY_RELEASE)}'; ln -s "$released/global" .`;
+  const start = `released='${packedRelease(NPM_ONLY_RELEASE)}'; ln -s "$released/global" .
+    last='${packedRelease(LAST_RELEASE.commit)}'`;
   const options = { count: 3, limitMs: LIMIT_MS, hasNode: true };
-  const { stdout } = runOnMachines(temporaryFolder(), [start, THERE_AND_BACK], options);
+  const { stdout } = runOnMachines(temporaryFolder(), [start, OLD_CLUSTER, script], options);
   expect(stdout).toMatch(/\n123$/);
 });
 

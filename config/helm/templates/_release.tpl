@@ -145,6 +145,7 @@ members: {{ toJson $members }}
 replicas: {{ .Values.replicas }}
 checksum: {{ include "synod.checksum" . }}
 restore: {{ toJson .Values.restore }}
+pauseFor: {{ .Values.pauseFor | default "" | quote }}
 timeoutSeconds: {{ int .Values.hooks.timeoutSeconds }}
 auth:
   name: {{ include "synod.authSecret" . | quote }}

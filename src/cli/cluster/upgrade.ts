@@ -1,12 +1,15 @@
-/** `synod upgrade` and `synod upgrade finish`. */
-import { levelOf, NEWEST_LEVEL, OLDEST_SERVED_LEVEL } from '../../paxos/cluster-level.ts';
+/** `synod upgrade`, `synod upgrade check` and `synod upgrade finish`. */
+import { levelOf, NEWEST_LEVEL } from '../../paxos/cluster-level.ts';
+import { CommandError, EXIT } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
-import { viewCluster } from './cluster-view.ts';
+import { viewCluster, viewFrom } from './cluster-view.ts';
 import { type ChangeOptions, change } from './membership-change.ts';
+import { upgradeObstacle } from './upgrade-obstacle.ts';
 
-const BOTH_WAYS = `This version cannot join a running cluster below level ${OLDEST_SERVED_LEVEL}. There are two ways:
-  With a pause: stop all replicas, and start them all with this version. They convert their data by themselves.
-  Without one: upgrade live to 0.8.0, run "synod upgrade finish", wait until no replica warns of its migration, and then upgrade live to this version.`;
+const BOTH_WAYS = [
+  'with a pause: stop all replicas, and start them all with this version',
+  'without a pause: upgrade to 0.8.0, run "synod upgrade finish", wait for its migration, and then upgrade to this version',
+];
 
 export async function upgrade({ session }: Call<object>): Promise<void> {
   const view = await viewCluster(session);
@@ -19,8 +22,20 @@ export async function upgrade({ session }: Call<object>): Promise<void> {
     ...versions.map(({ id, version }) => [`replica ${id}`, version || 'unknown'] as const),
   ]);
   for (const warning of warnings) session.out.note(`Warning: ${warning}`);
-  // A replica that is still starting does not know the level.
-  if (members.length > 0 && level < OLDEST_SERVED_LEVEL) session.out.note(BOTH_WAYS);
+  const obstacle = upgradeObstacle([view]);
+  if (obstacle !== undefined) session.out.note([`Warning: ${obstacle}`, ...BOTH_WAYS].join('\n  '));
+}
+
+/** Asks every endpoint, because only a replica itself tells of its migration. */
+export async function check({ session }: Call<object>): Promise<void> {
+  const asked = await Promise.all(session.endpoints.map((one) => viewFrom(session, one)));
+  const views = asked.filter((view) => view !== undefined);
+  if (views.every(({ members }) => members.length === 0))
+    throw new CommandError(EXIT.notDone, 'no replica tells its level', ['see why:  synod health']);
+  const obstacle = upgradeObstacle(views);
+  if (obstacle !== undefined) throw new CommandError(EXIT.unhealthy, obstacle, BOTH_WAYS);
+  if (session.isJson) session.out.json({ rolling: true });
+  else session.out.line('this version can replace the replicas one after the other');
 }
 
 export async function finish(

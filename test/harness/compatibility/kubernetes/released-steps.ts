@@ -1,4 +1,4 @@
-/** A release of the chart of 0.6.0 is upgraded, and then gets other Secrets and another user. */
+/** A release of the chart of 0.6.0 is upgraded with a pause, and then gets other Secrets and another user. */
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { Counter } from './counter.ts';
@@ -42,11 +42,15 @@ export function releasedSteps(operator: Operator): Steps {
         token,
       });
     },
-    'released: it upgrades with its old values, names and data': underLoad(async () => {
+    async 'released: it upgrades with a pause, and keeps its values, names and data'() {
       const before = await identity();
       const upgrade = `helm upgrade synod config/helm --reuse-values --wait --timeout 9m --set image=${guideImage()}`;
       await assert.rejects(run(`${upgrade},fullnameOverride=kv`), /cannot be renamed/);
-      await run(upgrade);
+      const pods = await operator.ofPods('.metadata.uid');
+      await assert.rejects(run(upgrade), /no replica was stopped/);
+      assert.deepEqual(await operator.ofPods('.metadata.uid'), pods);
+      await run(`${upgrade},pauseFor=0.9.0`);
+      await operator.untilVoters(3);
       assert.deepEqual(await identity(), before);
       assert.deepEqual(
         await operator.ofPods('.spec.containers[0].image'),
@@ -59,11 +63,11 @@ export function releasedSteps(operator: Operator): Steps {
         ),
         /synod-cluster.* synod-auth synod-tls/,
       );
-    }),
-    'released: a token is refused until the level is raised': underLoad(async () => {
-      await operator.expectRefusal(`${UPGRADE} ${TOKEN}`, /needs cluster level 7/);
-      await run(`kubectl exec synod-1 -- synod upgrade finish --yes
-        helm upgrade synod config/helm --reuse-values ${TOKEN}; kubectl get secret synod-token-web`);
+    },
+    'released: a token can be declared': underLoad(async () => {
+      await run(
+        `helm upgrade synod config/helm --reuse-values ${TOKEN}; kubectl get secret synod-token-web`,
+      );
     }),
     'released: Secrets that the replicas would refuse reach no pod': underLoad(async () => {
       const before = await operator.ofPods('.metadata.uid');
