@@ -14,6 +14,14 @@ const PATIENCE_MS = {
   withMajority: 60_000,
 } as const;
 
+const FOR_OPERATOR = [
+  'awaiting_members',
+  'awaiting_versions',
+  'refused_until_added',
+  'upgrade_waits',
+  'conversion_needs_room',
+] as const;
+
 export class StartProgress {
   #movedAtMs: number | undefined;
   #heardAtMs = Number.NEGATIVE_INFINITY;
@@ -25,12 +33,7 @@ export class StartProgress {
     if (status.ready || hasCode(reasons, 'removed')) return true;
     if (this.#hasMoved(status) || this.#movedAtMs === undefined) this.#movedAtMs = nowMs;
     if (hearsMajority(status)) this.#heardAtMs = nowMs;
-    const needsOperator = hasCode(
-      reasons,
-      'awaiting_members',
-      'awaiting_versions',
-      'refused_until_added',
-    );
+    const needsOperator = hasCode(reasons, ...FOR_OPERATOR);
     const aloneMs = nowMs - Math.max(this.#movedAtMs, this.#heardAtMs);
     return (
       aloneMs >= (needsOperator ? PATIENCE_MS.forOperator : PATIENCE_MS.withoutMajority) ||
@@ -45,7 +48,14 @@ export class StartProgress {
     const download = transfers.find(({ direction }) => direction === 'from');
     this.#fetchedBytes = Math.max(fetchedBytes, download?.bytes ?? 0);
     return (
-      hasCode(reasons, 'opening', 'checking_state', 'installing_snapshot', 'diverged') ||
+      hasCode(
+        reasons,
+        'opening',
+        'checking_state',
+        'converting',
+        'installing_snapshot',
+        'diverged',
+      ) ||
       this.#fetchedBytes > fetchedBytes ||
       // A replica that may not vote applies slots too, but gets no closer to serving by that.
       (hasCode(reasons, 'catching_up') && appliedUpTo > slot)
