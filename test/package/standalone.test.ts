@@ -20,7 +20,7 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 const LIMIT_MS = 580_000;
 const FILE = `${STANDALONE}.tar.gz`;
 const OLD_FILE = 'synod-0.6.0.tgz';
-const LAST_FILE = `synod-${LAST_RELEASE.version}.tgz`;
+const LAST_FILE = 'last.tar.gz';
 
 /** Without an archive, the service takes hourly backups. */
 const BACKUP_SERVICE = blocksOf('backup', 'archive')
@@ -152,17 +152,18 @@ const WITH_A_PAUSE = `
   for key in before between after; do synod get $key; done`;
 
 const WITHOUT_A_PAUSE = `
-  # All at once, because npm is slow with this file.
   install_last() {
-    set --
     for host in $HOSTS; do
-      scp "$last/${LAST_FILE}" $host:
-      ssh $host sudo sh $host/install.sh ${LAST_FILE} &
-      set -- "$@" $!
+      scp ${LAST_FILE} $host:
+      ssh $host sudo sh $host/install.sh ${LAST_FILE}
     done
-    for install; do wait $install; done
-    all_run ${LAST_RELEASE.version} bin/node
+    all_run ${LAST_RELEASE.version} libexec/node
   }
+  # The standalone file of the last release, with the Node of this one.
+  mkdir last
+  tar -xzf ${FILE} -C last ${STANDALONE}/bin ${STANDALONE}/libexec
+  cp -r "$last"/global/lib/node_modules/synod/* last/${STANDALONE}
+  tar -czf ${LAST_FILE} -C last ${STANDALONE}
   install_last
   refused ${FILE} 'runs at level 6'
   synod upgrade finish --yes
