@@ -138,6 +138,7 @@ const WITH_A_PAUSE = `
   refused ${FILE} 'runs at level 6'
 
   ssh 10.0.0.2 sudo systemctl stop synod
+  on 10.0.0.3 sync -f .
   machine cut 10.0.0.3
   timeout 60 ssh 10.0.0.1 sudo sh 10.0.0.1/install.sh ${FILE} 2> warning
   cat warning

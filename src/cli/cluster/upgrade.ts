@@ -28,10 +28,14 @@ export async function upgrade({ session }: Call<object>): Promise<void> {
 
 /** Asks every endpoint, because only a replica itself tells of its migration. */
 export async function check({ session }: Call<object>): Promise<void> {
-  const asked = await Promise.all(session.endpoints.map((one) => viewFrom(session, one)));
-  const views = asked.filter((view) => view !== undefined);
-  if (views.every(({ members }) => members.length === 0))
-    throw new CommandError(EXIT.notDone, 'no replica tells its level', ['see why:  synod health']);
+  const asked = await Promise.allSettled(session.endpoints.map((one) => viewFrom(session, one)));
+  const views = asked.flatMap((one) => (one.status === 'fulfilled' && one.value) || []);
+  if (views.every(({ members }) => members.length === 0)) {
+    throw (
+      asked.find((one) => one.status === 'rejected')?.reason ??
+      new CommandError(EXIT.notDone, 'no replica tells its level', ['see why:  synod health'])
+    );
+  }
   const obstacle = upgradeObstacle(views);
   if (obstacle !== undefined) throw new CommandError(EXIT.unhealthy, obstacle, BOTH_WAYS);
   if (session.isJson) session.out.json({ rolling: true });
