@@ -11,12 +11,14 @@ const SEARCH = 'test/search/**/*.test.ts';
 
 /**
  * Tests that need the fake clock or `Math.random` to themselves. In a shared worker, the clients and
- * connections that earlier files left behind would set timers on that clock too.
+ * connections that earlier files left behind would set timers on that clock too. Nor would a mock
+ * reach the modules that they loaded.
  */
 export const ISOLATED = [
   'test/cli/members-apply.test.ts',
   'test/client/model.test.ts',
   'test/client/readiness-probes.test.ts',
+  'test/released/applying-table.test.ts',
 ];
 
 const SEEDED = fileURLToPath(new URL('test/support/seeded-fast-check.ts', import.meta.url));

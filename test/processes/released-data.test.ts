@@ -2,10 +2,8 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { type ReplicaPlan, writeConfig } from '../../src/dev/processes/cluster-layout.ts';
 import { READY_LIMIT_MS } from '../harness/processes/replica-cluster.ts';
-import { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
-import { drawSecret } from '../../src/dev/processes/secret-file.ts';
+import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { unpack } from '../released/archive.ts';
 import {
@@ -17,6 +15,7 @@ import {
   guardedContentsOf,
 } from '../released/contents.ts';
 import { LAST_RELEASE, RELEASES } from '../released/releases.ts';
+import { replicasIn, start } from '../released/replicas.ts';
 import { layOutCluster } from '../support/cluster.ts';
 import { LauncherProcess, makeFolder, runProgram } from './launcher.ts';
 import { SynodCommand } from './synod-command.ts';
@@ -25,13 +24,6 @@ import { NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
 const METRICS = readFileSync(`test/released/${LAST_RELEASE.commit}/metrics.txt`, 'utf8')
   .trim()
   .split('\n');
-
-/** `becomeReady` would need a token, because it asks for the reasons. */
-async function start(replica: ReplicaProcess): Promise<void> {
-  replica.start();
-  const isReady = async () => (await fetch(`${replica.clientUrl}/readyz`)).ok || undefined;
-  await waitFor(isReady, { what: `readiness of replica ${replica.id}`, limitMs: READY_LIMIT_MS });
-}
 
 /** Waits until all three replicas have the same state, and returns the cluster's level. */
 async function settledLevel(url: string, headers: Record<string, string> = {}): Promise<number> {
@@ -223,36 +215,13 @@ async function metricsOf({ clientUrl }: ReplicaProcess): Promise<readonly unknow
   return Array.from(text.matchAll(/^# TYPE (\w+)/gm), ([, name]) => name);
 }
 
-/** Starts the replicas of a release with access control, on the ports that its members still expect. */
+/** Starts the replicas of a release with access control. */
 async function startReplicas(
   folder: string,
   environment: Readonly<Record<string, string>>,
 ): Promise<readonly ReplicaProcess[]> {
-  const secretFile = join(folder, 'secret');
-  drawSecret(secretFile);
-  const plans = [22_700, 22_710, 22_720].map((port, at): ReplicaPlan => {
-    const directory = join(folder, `replica-${at + 1}`);
-    return {
-      id: at + 1,
-      host: '127.0.0.1',
-      clientPort: port,
-      peerPort: port + 1,
-      etcdPort: port + 2,
-      clientUrl: `http://127.0.0.1:${port}`,
-      peerUrl: `http://127.0.0.1:${port + 1}`,
-      directory,
-      configFile: `${directory}.json`,
-      logFile: `${directory}.log`,
-    };
-  });
-  const replicas = plans.map((plan) => {
-    writeConfig(plan, plans, { secretFile });
-    const command = [process.execPath, 'dist/src/main.js', '--config', plan.configFile];
-    const replica = new ReplicaProcess(plan, command);
-    replica.environment = environment;
-    onTestFinished(() => replica.kill());
-    return replica;
-  });
-  await Promise.all(replicas.map(start));
+  const replicas = replicasIn(folder, { firstPort: 22_700, hasEtcd: true, environment });
+  for (const replica of replicas) onTestFinished(() => replica.kill());
+  await Promise.all(replicas.map((replica) => start(replica)));
   return replicas;
 }
