@@ -143,7 +143,9 @@ export class Watcher {
     this.#upTo ??= Math.max(0, oldestRevision - tooEarly, revision - past);
     if (this.#upTo > revision) probes.reached('watchAhead');
     const after = this.#upTo;
-    this.#isBelowCompaction = after + 1 < appliedCompaction(log, host);
+    // The ports open no watch in an old epoch. Here one waits, as if it had been open before.
+    const isServed = host.replica?.isInOldEpoch === false;
+    this.#isBelowCompaction = isServed && after + 1 < appliedCompaction(log, host);
     this.#oldestRevision = oldestRevision;
     const resumes = isExtended || this.#options.number % 2 === 0 ? 'withAllChanges' : undefined;
     this.#watch = host.watch({
@@ -196,6 +198,7 @@ export class Watcher {
     const after = this.#upTo ?? 0;
     const text = `watcher ${number}, ${after} to ${upTo}`;
     if (this.#isBelowCompaction) violate('I29: no watch begins below a compaction', text);
+    if (this.#host?.replica?.isInOldEpoch) violate('I33: no watch is served in an old epoch', text);
     const expected = this.#expected(after, upTo);
     let last = 0;
     for (const { before, isExpired, item, key, revision } of changes) {

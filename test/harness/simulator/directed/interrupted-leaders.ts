@@ -118,7 +118,7 @@ export const SHRINKING_PROMISE: DirectedWorld = {
     director.wait(2 * plan.limits.tickMs);
     former.crash('kill');
     director.mute(undefined);
-    const onMessage = host.peers.onMessage.bind(host);
+    const onMessage = host.peers.onMessage.bind(host.peers);
     host.peers.onMessage = (from, message, known) => {
       if (message.type !== 'promise' || message.part !== 1) return onMessage(from, message, known);
       host.peers.onMessage = onMessage;
