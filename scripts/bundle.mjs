@@ -57,7 +57,6 @@ async function bundleServer() {
   await build({
     input: {
       'replica-process': 'src/replica-process.ts',
-      'storage/database/batch-thread': 'src/storage/database/batch-thread.ts',
     },
     platform: 'node',
     external: PACKAGES,

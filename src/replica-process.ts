@@ -49,7 +49,6 @@ const NO_REOPENING =
 
 /** The web UI's folder, next to the folder of the bundle. */
 const PAGE_FOLDER = fileURLToPath(new URL('../ui', import.meta.url));
-const BATCH_THREAD = new URL('storage/database/batch-thread.js', import.meta.url);
 
 const packageSchema = z.object({ version: z.string() });
 
@@ -165,7 +164,6 @@ async function run(
     service: ServiceStatus.open(logger),
     version,
     webUiFolder: PAGE_FOLDER,
-    batchThread: BATCH_THREAD,
     onFatal: fatal,
   };
   const server = new RestartableServer(openServer, options, (error) =>

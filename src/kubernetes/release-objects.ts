@@ -122,7 +122,7 @@ export class ReleaseObjects {
     if ((await this.statefulSet()) !== undefined) return name;
     const all = (await this.#get('configmaps', plan.namesRecord, withData))?.data['names'];
     if (all !== undefined) return all.split(' ').find((one) => !names.includes(one));
-    // Version 0.7.0 did not record all names, and 0.6.0 none.
+    // An old chart has recorded no names, or not all.
     const { metadata } = (await this.#get('statefulsets', defaultName, withData)) ?? {};
     if (metadata === undefined || metadata.labels[INSTANCE] !== labels[INSTANCE]) return undefined;
     const { annotations } = metadata;

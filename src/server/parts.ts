@@ -50,8 +50,6 @@ export interface ServerOptions {
   readonly version: string;
   /** The folder with the web UI's files. */
   readonly webUiFolder: string;
-  /** The code of the thread that writes large batches. */
-  readonly batchThread: URL;
   /** Closes the server and opens it again. Called when its replica has rejoined or has diverged. */
   readonly restartServer: () => void;
   /** Called on a bug or a disk failure. Nothing may be acknowledged after this. */

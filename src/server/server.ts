@@ -33,7 +33,7 @@ export async function openServer(options: ServerOptions): Promise<Server> {
     for (let close = opened.pop(); close !== undefined; close = opened.pop()) await close();
   };
   try {
-    const { batchThread, config, logger } = options;
+    const { config, logger } = options;
     const { dataDir, limits, replicaId } = config;
     if (await releaseReservesForStart(dataDir)) {
       logger.warn('the disk is full; deleted the reserve files to make space for the start');
@@ -44,7 +44,6 @@ export async function openServer(options: ServerOptions): Promise<Server> {
     const directory = await openDataDirectory(dataDir, {
       replicaId,
       minFreeBytes,
-      batchThread,
       writeBufferBytes,
     });
     opened.push(() => directory.close());

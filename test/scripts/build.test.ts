@@ -31,7 +31,6 @@ const COPIED = [
 /** What the bundler looks for. */
 const SOURCES = [
   'src/replica-process',
-  'src/storage/database/batch-thread',
   ...['cluster', 'fault'].map((name) => `src/cli/aliases/${name}`),
   'src/cli/main',
   'src/cli/start',

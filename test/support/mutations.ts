@@ -33,8 +33,8 @@ export const LONG_FRAME_WITHOUT_LINEAGE: Mutation = {
 /** LevelDB acknowledges writes that are only in the page cache. */
 export const SYNC_OFF: Mutation = {
   file: 'storage/database/level-database.ts',
-  find: 'await (threaded ?? batch).write({ sync });',
-  replace: 'await (threaded ?? batch).write({ sync: false });',
+  find: 'await batch.write({ sync });',
+  replace: 'await batch.write({ sync: false });',
 };
 
 /** Every write fails after the first 40. */

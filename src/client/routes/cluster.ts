@@ -138,7 +138,7 @@ export interface ClusterLoad {
   /** The most requests per second first. */
   readonly callers: readonly CallerLoad[];
   /** The replicas whose load is not included. */
-  readonly missing: readonly { readonly id: number; readonly reason: 'noAnswer' }[];
+  readonly missing: readonly { readonly id: number; readonly reason: 'noAnswer' | 'oldVersion' }[];
 }
 
 /** A replica's own statistics. A value is `null` if the replica does not know it yet. */
@@ -167,7 +167,7 @@ export interface MemberReport {
   readonly id: number;
   readonly report: ReplicaReport | null;
   /** Why the replica's report is missing. */
-  readonly missing?: 'noAnswer';
+  readonly missing?: 'noAnswer' | 'oldVersion';
 }
 
 export interface QuorumReport {

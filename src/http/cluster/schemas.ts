@@ -105,7 +105,7 @@ const MemberReport = z.object({
   id: replicaId,
   report: z.union([REPORT.omit({ load: true }).extend({ traffic: trafficSchema }), z.null()]),
   missing: z
-    .enum(['noAnswer'])
+    .enum(['noAnswer', 'oldVersion'])
     .optional()
     .describe('why `report` is null: the replica did not respond'),
 });
@@ -119,7 +119,7 @@ export const loadSchema = z
   .object({
     callers: z.array(CALLER_LOAD).describe('the most requests per second first'),
     missing: z
-      .array(z.object({ id: replicaId, reason: z.enum(['noAnswer']) }))
+      .array(z.object({ id: replicaId, reason: z.enum(['noAnswer', 'oldVersion']) }))
       .describe('the replicas that are left out: they did not respond'),
   })
   .describe('The load by token or user, summed over the replicas.')

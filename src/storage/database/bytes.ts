@@ -15,22 +15,8 @@ export function readUint64(bytes: Buffer, at: number): number {
   return bytes.readUInt32BE(at) * TWO_TO_32 + bytes.readUInt32BE(at + UINT32_BYTES);
 }
 
-/** Up to this length, a loop is faster than a call of Node's `copy` or `write`. */
+/** Up to this length, a loop is faster than a call of Node's `write`. */
 const SHORT_BYTES = 64;
-
-/** Copies `source` from `start` to `end` into `target`. Returns the next write position. */
-export function copyBytes(
-  source: Buffer,
-  start: number,
-  end: number,
-  target: Buffer,
-  at: number,
-): number {
-  const length = end - start;
-  if (length > SHORT_BYTES) return at + source.copy(target, at, start, end);
-  for (let i = 0; i < length; i += 1) target[at + i] = source[start + i] ?? 0;
-  return at + length;
-}
 
 /** Writes a string as Latin-1, one byte per character. Returns the next write position. */
 export function writeByteString(bytes: Buffer, text: string, at: number): number {

@@ -36,7 +36,6 @@ import { checkTables } from './damage-check/damaged-tables.ts';
 import { DiskFiles } from './disk-files.ts';
 import { FILES_FOLDER } from './files.ts';
 import { asWriteError, isMediaError, StorageError } from './storage-error.ts';
-import { ThreadedBatch } from './threaded-batch.ts';
 
 export interface LevelOptions {
   /** Memtable size at which LevelDB flushes it to an SSTable. Up to two memtables are in memory. */
@@ -52,8 +51,6 @@ export interface LevelOptions {
   readonly isStrict?: boolean;
   /** Creates the error to report when LevelDB finds corruption. Defaults to LevelDB's error. */
   readonly damageOf?: DamageOf;
-  /** URL of the compiled batch-thread.ts. If absent, all batches are built on the main thread. */
-  readonly batchThread?: URL | undefined;
 }
 
 type DamageOf = (cause: Error) => Error;
@@ -72,8 +69,6 @@ const NO_VALUE = new Uint8Array();
 /** How much of a batch is assembled in one turn of the event loop. */
 const TURN_WRITES = 2_000;
 const TURN_WRITTEN_BYTES = MIB / 2;
-/** Batches above this size are built in a worker, which costs about 50 ms of CPU to start. */
-const THREADED_BYTES = 8 * MIB;
 
 /** Matches LevelDB's error for a missing or short file. A damaged name may contain a newline. */
 const LOST_FILE = /^IO error: .+: (?:No such file or directory|Invalid argument)$/s;
@@ -116,7 +111,6 @@ async function openLevel(path: string, options: LevelOptions): Promise<ByteLevel
     cacheSize: options.blockCacheBytes ?? DEFAULT_BLOCK_CACHE_BYTES,
     blockSize: options.blockBytes ?? DEFAULT_BLOCK_BYTES,
     compression: options.compression ?? true,
-    multithreading: options.batchThread !== undefined,
   });
   await level.open();
   return level;
@@ -162,12 +156,10 @@ export class LevelDatabase implements Database {
   readonly #level: ByteLevel;
   readonly #underWay = new Set<Promise<unknown>>();
   readonly #damageOf: DamageOf | undefined;
-  readonly #batchThread: URL | undefined;
   readonly isIntact: boolean;
   readonly files: DiskFiles;
 
-  constructor(level: ByteLevel, { batchThread, damageOf }: LevelOptions = {}, isIntact = false) {
-    this.#batchThread = batchThread;
+  constructor(level: ByteLevel, { damageOf }: LevelOptions = {}, isIntact = false) {
     this.#level = level;
     this.#damageOf = damageOf;
     this.isIntact = isIntact;
@@ -175,8 +167,7 @@ export class LevelDatabase implements Database {
   }
 
   write(writes: Iterable<DatabaseWrite>, options: WriteOptions, done: WriteDone): void {
-    const written = writeBatch(this.#level, writes, options, this.#batchThread);
-    this.#own(this.#finishWrite(written, done));
+    this.#own(this.#finishWrite(writeBatch(this.#level, writes, options), done));
   }
 
   defer(run: () => void): void {
@@ -300,51 +291,20 @@ async function writeBatch(
   level: ByteLevel,
   writes: Iterable<DatabaseWrite>,
   { sync }: WriteOptions,
-  batchThread?: URL,
 ): Promise<void> {
   const batch = level.batch();
-  const added: (readonly DatabaseWrite[])[] = [];
-  let [program, bytes] = [batchThread, 0];
-  let threaded: ThreadedBatch | undefined;
-  for (const part of partsOf(writes)) {
-    if (bytes > 0) await nextTurn();
-    bytes += part.bytes;
-    if (program !== undefined && bytes > THREADED_BYTES) {
-      threaded = await ThreadedBatch.open(program, level.location);
-      program = undefined;
-      for (const earlier of added.splice(0)) {
-        threaded?.add(earlier);
-        await nextTurn();
-      }
+  let [count, bytes] = [0, 0];
+  for (const { key, value } of writes) {
+    if (count >= TURN_WRITES || bytes >= TURN_WRITTEN_BYTES) {
+      await nextTurn();
+      [count, bytes] = [0, 0];
     }
-    if (program !== undefined) added.push(part.writes);
-    if (threaded !== undefined) {
-      threaded.add(part.writes);
-      continue;
-    }
-    for (const { key, value } of part.writes) {
-      if (value === undefined) batch.del(key);
-      else batch.put(key, value);
-    }
+    if (value === undefined) batch.del(key);
+    else batch.put(key, value);
+    count += 1;
+    bytes += key.length + (value?.length ?? 0);
   }
-  if (threaded !== undefined) await batch.close();
-  await (threaded ?? batch).write({ sync });
-}
-
-/** Splits writes into parts that each fit in one event loop turn. */
-function* partsOf(
-  all: Iterable<DatabaseWrite>,
-): Generator<{ readonly writes: readonly DatabaseWrite[]; readonly bytes: number }> {
-  let writes: DatabaseWrite[] = [];
-  let bytes = 0;
-  for (const write of all) {
-    writes.push(write);
-    bytes += write.key.length + (write.value?.length ?? 0);
-    if (writes.length < TURN_WRITES && bytes < TURN_WRITTEN_BYTES) continue;
-    yield { writes, bytes };
-    [writes, bytes] = [[], 0];
-  }
-  if (writes.length > 0) yield { writes, bytes };
+  await batch.write({ sync });
 }
 
 /**

@@ -6,6 +6,7 @@ export interface LongRange {
   readonly gte: Uint8Array;
   readonly lt: Uint8Array;
   readonly keysOnly?: boolean;
+  readonly reverse?: boolean;
 }
 
 const PAGE_ENTRIES = 1000;
@@ -28,25 +29,8 @@ export function scanRange(
     if (stopped instanceof StorageError) return done(stopped);
     const last = entries.at(-1);
     if (stopped || !more || last === undefined) return done(undefined);
-    scanRange(database, { ...range, gte: bytesAfter(last[0]) }, take, done);
-  });
-}
-
-/** Like `scanRange`, but in descending key order. */
-export function scanRangeBackwards(
-  database: Pick<Database, 'scan'>,
-  range: LongRange,
-  take: (entry: Entry) => boolean,
-  done: (error: Error | undefined) => void,
-): void {
-  const page = { ...range, limit: PAGE_ENTRIES, maxBytes: PAGE_BYTES, reverse: true };
-  database.scan(page, (error, entries, more) => {
-    if (error !== undefined) return done(error);
-    const stopped = takeAll(entries, take);
-    if (stopped instanceof StorageError) return done(stopped);
-    const last = entries.at(-1);
-    if (stopped || !more || last === undefined) return done(undefined);
-    scanRangeBackwards(database, { ...range, lt: last[0] }, take, done);
+    const rest = range.reverse === true ? { lt: last[0] } : { gte: bytesAfter(last[0]) };
+    scanRange(database, { ...range, ...rest }, take, done);
   });
 }
 

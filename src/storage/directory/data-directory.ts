@@ -92,8 +92,6 @@ export interface DirectoryOptions {
   readonly isUnfinished?: boolean;
   /** If set, a partly downloaded snapshot is deleted when fewer bytes than this are free. */
   readonly minFreeBytes?: number;
-  /** Passed to the state's database as `LevelOptions.batchThread`. */
-  readonly batchThread?: URL;
   /** Size of LevelDB's write buffer, for the log and for the state. */
   readonly writeBufferBytes?: number;
 }
@@ -142,7 +140,6 @@ export async function openDataDirectory(
       writeBufferBytes: staggeredBufferBytes(options.writeBufferBytes ?? STATE_WRITE_BUFFER_BYTES),
       blockBytes: STATE_BLOCK_BYTES,
       compression: false,
-      batchThread: options.batchThread,
       ...(wasReading ? {} : { maxCheckedBytes: MAX_CHECKED_BYTES }),
     });
     try {

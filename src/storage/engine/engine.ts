@@ -21,7 +21,6 @@ import type { Slot } from '../../paxos/command.ts';
 import type { Database } from '../database/database.ts';
 import type { WatchScan } from '../database/scans.ts';
 import type { DamagedStateError } from '../database/storage-error.ts';
-import { TURN_BYTES } from '../state/event-loop-turns.ts';
 import {
   hashedMeta,
   metaAfter,
@@ -62,6 +61,9 @@ import { Readers } from './readers.ts';
 import { Reclaimer } from './reclaimer.ts';
 import { BATCH_RECORDS } from './record-reader.ts';
 import { errorOf, NEXT_TURN, run, runNow, type Task } from './task.ts';
+
+/** A slot whose values are larger than this is applied in steps. */
+const TURN_BYTES = 2 * 1024 * 1024;
 
 interface EngineLimits extends FlushLimits {
   /** A slot with more writes than this is applied in steps. */

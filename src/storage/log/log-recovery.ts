@@ -44,7 +44,7 @@ import {
 } from './log-records.ts';
 import { DEFAULT_LOG_MARGINS, LogSweeper, TrimFloorKeeper } from './trim-floor-keeper.ts';
 import { ExpectedVotes } from './expected-votes.ts';
-import { bytesAfter, scanRangeBackwards } from '../database/scans.ts';
+import { bytesAfter, scanRange } from '../database/scans.ts';
 import {
   BrokenChainError,
   caught,
@@ -166,7 +166,7 @@ class LogOpening {
       return false;
     };
     const range = { gte: this.#firstKey(0), lt, keysOnly };
-    scanRangeBackwards(this.#database, range, take, (error) => {
+    scanRange(this.#database, { ...range, reverse: true }, take, (error) => {
       if (error !== undefined || otherwiseBelow === undefined) done(error);
       else this.#readBelow(otherwiseBelow, !keysOnly, done);
     });

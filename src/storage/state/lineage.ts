@@ -41,7 +41,7 @@ export type Comparison =
 const SAME: Comparison = { type: 'same' };
 const UNKNOWN: Comparison = { type: 'unknown' };
 
-/** Stands for the slots before cluster level 6, so that a hash of any of them is a contradiction. */
+/** Stands for the old slots that have no hash, so that a hash of any of them is a contradiction. */
 const UNHASHED: ChainedHash = { slot: 1, hash: 0 };
 
 const WORDS = new Int32Array(2);

@@ -8,7 +8,7 @@
  */
 import { decodeItem } from '../../kv/item.ts';
 import { asBuffer, UINT32_BYTES, UINT64_BYTES, writeUint64 } from '../../storage/database/bytes.ts';
-import { DIGEST_WORDS } from '../../storage/state/content-sum.ts';
+import { SUM_BYTES } from '../../storage/state/content-sum.ts';
 
 const VALUE_TAG = 0x76;
 /** Format byte of a large item's header. It follows the format numbers used in kv/item.ts. */
@@ -16,7 +16,7 @@ const HEAD_FORMAT = 3;
 const FORMAT_AT = UINT32_BYTES;
 const LENGTH_AT = FORMAT_AT + 1;
 const DIGEST_AT = LENGTH_AT + UINT32_BYTES;
-const ITEM_AT = DIGEST_AT + DIGEST_WORDS * UINT32_BYTES;
+const ITEM_AT = DIGEST_AT + SUM_BYTES;
 
 /** Database key of a large item's full record. `current` is the result of `currentKey`. */
 export function longItemKey(current: Uint8Array, revision: number): Buffer {

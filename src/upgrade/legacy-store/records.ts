@@ -26,11 +26,9 @@ import type { Key } from '../../kv/key.ts';
 import { isSystemKey, unprefixed, systemKey } from '../../kv/system-records.ts';
 import {
   asBuffer,
-  copyBytes,
   readUint64,
   UINT32_BYTES,
   UINT64_BYTES,
-  writeByteString,
   writeUint64,
 } from '../../storage/database/bytes.ts';
 import type { Entry } from '../../storage/database/database.ts';
@@ -52,7 +50,6 @@ export interface ItemPlace {
 }
 
 const HISTORY_TAG = 0x68;
-const LIST_KEY_BYTES = 1 + UINT64_BYTES;
 const ITEM_TAG = 0x69;
 const SYSTEM_TAG = 0x6a;
 const META_TAG = 0x6d;
@@ -73,25 +70,26 @@ export const END_OF_HISTORY: Buffer = Buffer.of(HISTORY_TAG + 1);
 
 /** Where to start a scan for the change lists that end at this revision or later. */
 export function historyListKey(revision: number): Buffer {
-  const bytes = Buffer.alloc(LIST_KEY_BYTES);
-  bytes[0] = HISTORY_TAG;
-  writeUint64(bytes, revision, 1);
-  return bytes;
+  return Buffer.concat([FIRST_OF_STATE, bytesOf(revision)]);
 }
 
-/** Builds the database key under which a key's current item is stored. */
+/** The database key of a key's current item. */
 export function currentKey(key: Key): Buffer {
-  const text = escaped(key);
-  const bytes = Buffer.allocUnsafe(1 + text.length + END_OF_KEY_BYTES + 1);
-  bytes[writeKey(bytes, key, text)] = CURRENT_MARK;
-  return bytes;
+  return Buffer.from(`${startOf(key)}\xff`, 'latin1');
 }
 
 /** Where to start a scan for items that were superseded at this revision or later. */
 export function scanKey(key: Key, revision: number): Buffer {
-  const text = escaped(key);
-  const bytes = Buffer.allocUnsafe(1 + text.length + END_OF_KEY_BYTES + UINT64_BYTES);
-  writeUint64(bytes, revision, writeKey(bytes, key, text));
+  return Buffer.concat([Buffer.from(startOf(key), 'latin1'), bytesOf(revision)]);
+}
+
+function startOf(key: Key): string {
+  return `${isSystemKey(key) ? 'j' : 'i'}${unprefixed(key).replaceAll('\0', '\0\xff')}\0\x01`;
+}
+
+function bytesOf(revision: number): Buffer {
+  const bytes = Buffer.alloc(UINT64_BYTES);
+  writeUint64(bytes, revision, 0);
   return bytes;
 }
 
@@ -171,14 +169,4 @@ export function isCurrentItem(recordKey: Uint8Array): boolean {
 
 function isItemTag(tag: number | undefined): boolean {
   return tag === ITEM_TAG || tag === SYSTEM_TAG;
-}
-
-function escaped(key: Key): string {
-  const name = unprefixed(key);
-  return name.includes('\0') ? name.replaceAll('\0', '\0\xff') : name;
-}
-
-function writeKey(bytes: Buffer, key: Key, text: string): number {
-  bytes[0] = isSystemKey(key) ? SYSTEM_TAG : ITEM_TAG;
-  return copyBytes(END_OF_KEY, 0, END_OF_KEY_BYTES, bytes, writeByteString(bytes, text, 1));
 }

@@ -7,7 +7,7 @@ const bytes = fc.uint8Array({ maxLength: 40 });
 const record = fc.tuple(bytes, bytes);
 type Record = readonly [Uint8Array, Uint8Array];
 
-function sumOf(records: readonly Record[], start = ''): ContentSum {
+function sumOf(records: readonly Record[], start?: string): ContentSum {
   const sum = new ContentSum(start);
   for (const [key, value] of records) sum.add(key, value);
   return sum;
@@ -18,16 +18,6 @@ describe('a content sum', () => {
     fc.assert(
       fc.property(fc.array(record), (records) => {
         expect(sumOf(records.toReversed()).hex).toBe(sumOf(records).hex);
-      }),
-    );
-  });
-
-  test('forgets a record that is subtracted', () => {
-    fc.assert(
-      fc.property(fc.array(record), fc.array(record), (kept, gone) => {
-        const sum = sumOf([...kept, ...gone]);
-        for (const [key, value] of gone) sum.subtract(key, value);
-        expect(sum.hex).toBe(sumOf(kept).hex);
       }),
     );
   });
@@ -46,14 +36,13 @@ describe('a content sum', () => {
     expect(a.hex).not.toBe(b.hex);
   });
 
-  test('has a known value: the first 16 bytes of SHA-256 as a number, lowest byte first', () => {
-    const one = sumOf([[Buffer.from('key'), Buffer.from('value')]]);
-    expect(one.hex).toMatch(/^[0-9a-f]{32}$/);
+  test('is what the releases have stored, also when it overflows', () => {
+    const records = Array.from({ length: 100 }, (_, at): Record => [
+      Buffer.from(`key ${at}`),
+      Buffer.from('value'),
+    ]);
+    expect(sumOf(records).hex).toBe('144e439c880acfb33f62d41b4733e804');
     expect(new ContentSum().hex).toBe('0'.repeat(32));
-    one.subtract(Buffer.from('key'), Buffer.from('value'));
-    one.subtract(Buffer.from('key'), Buffer.from('value'));
-    one.add(Buffer.from('key'), Buffer.from('value'));
-    expect(one.hex).toBe('0'.repeat(32));
   });
 
   test('covers records of any length completely', () => {

@@ -1,0 +1,110 @@
+/**
+ * An operator restarts a cluster of level 3 one machine after the other. The last release runs it
+ * first, because that one would understand the new replicas, and could go on leading them.
+ */
+import { join } from 'node:path';
+import { assert, expect, it, onTestFinished } from 'vitest';
+import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
+import { NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
+import { unpack } from '../released/archive.ts';
+import { ADMIN_TOKEN, bearer } from '../released/contents.ts';
+import { LAST_RELEASE } from '../released/releases.ts';
+import { replicasIn, start } from '../released/replicas.ts';
+import { buildRelease, whyNoRelease } from '../support/released-build.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+import { until } from '../support/until.ts';
+
+const LIMIT_MS = 60_000;
+const headers = bearer(ADMIN_TOKEN);
+
+function ask({ clientUrl }: ReplicaProcess, path: string, init: RequestInit = {}) {
+  return fetch(`${clientUrl}/v1/${path}`, { headers, ...init });
+}
+
+const textOf = async (replica: ReplicaProcess, path: string) => (await ask(replica, path)).text();
+
+it('loses no write, and is told before the service pauses', async ({ skip }) => {
+  const reason = whyNoRelease(LAST_RELEASE.commit);
+  if (reason !== undefined) skip(reason);
+  const folder = temporaryFolder();
+  unpack('test/released/73bd81f6/closed.tar.br', folder);
+  const options = {
+    firstPort: 22_700,
+    hasEtcd: true,
+    environment: { SYNOD_ADMIN_TOKEN: ADMIN_TOKEN },
+  };
+  const main = join(buildRelease(LAST_RELEASE.commit).folder, 'dist/src/main.js');
+  const old = replicasIn(folder, { ...options, commandOf: () => [process.execPath, main] });
+  const today = replicasIn(folder, options);
+  for (const replica of [...old, ...today]) onTestFinished(() => replica.kill());
+  const [oldOne, oldTwo, oldThree] = old;
+  const [one, two, three] = today;
+  assert(oldOne && oldTwo && oldThree && one && two && three);
+  const written: string[] = [];
+  const write = async (replica: ReplicaProcess): Promise<void> => {
+    const path = `kv/step-${written.length}`;
+    const init = {
+      method: 'PUT',
+      body: path,
+      headers: { ...headers, 'Idempotency-Key': `step-${written.length}` },
+    };
+    // The old level does not carry a write through a change of leader.
+    await until(async () => (await ask(replica, path, init)).ok, LIMIT_MS);
+    written.push(path);
+  };
+  const startWaiting = async (replica: ReplicaProcess): Promise<void> => {
+    const before = replica.wholeLog().length;
+    replica.start();
+    await until(() => replica.wholeLog().slice(before).includes('Either stop all'), LIMIT_MS);
+    expect((await fetch(`${replica.clientUrl}/readyz`)).status).toBe(503);
+  };
+  await Promise.all(old.map((replica) => start(replica, LIMIT_MS)));
+  const { clusterId, level } = JSON.parse(await textOf(oldThree, 'cluster'));
+  expect(level).toBe(3);
+
+  await oldOne.stop();
+  await startWaiting(one);
+  await write(oldThree);
+  await one.stop();
+  await start(oldOne, LIMIT_MS);
+  await write(oldOne);
+
+  await oldOne.stop();
+  await startWaiting(one);
+  await until(
+    async () =>
+      (
+        await ask(oldThree, 'cluster/leader', {
+          method: 'POST',
+          body: '{"to":3}',
+          headers: { ...headers, 'Content-Type': 'application/json' },
+        })
+      ).ok,
+    LIMIT_MS,
+  );
+  await write(oldThree);
+  const history = await textOf(oldThree, 'history/step-0');
+  await oldTwo.kill();
+  await start(two, LIMIT_MS);
+  await write(two);
+  expect(two.wholeLog()).toContain('converting its data from an old format: 100 % done');
+  expect((await ask(oldThree, 'kv/late?timeout=1s', { method: 'PUT', body: 'x' })).ok).toBe(false);
+
+  await oldThree.kill();
+  await start(three, LIMIT_MS);
+  for (const replica of today) {
+    expect(JSON.parse(await textOf(replica, 'cluster'))).toMatchObject({
+      clusterId,
+      level: NEWEST_LEVEL,
+    });
+    for (const path of written) expect(await textOf(replica, path)).toBe(path);
+    expect(JSON.parse(await textOf(replica, 'history/step-0')).items).toEqual(
+      JSON.parse(history).items,
+    );
+  }
+
+  await three.stop();
+  oldThree.start();
+  await oldThree.child.ended;
+  expect(oldThree.logTail()).toContain('has format version 13');
+});
