@@ -64,7 +64,7 @@ export function* convert(
  * the remains of a state that has lost its meta record, which must not pass for an empty one.
  */
 export function* clearRemains(database: Database): Task<void> {
-  if (!holdsWholeEngine(database)) return yield* assertEmpty(database);
+  if (!holdsWholeEngine(database)) yield* assertEmpty(database);
   if (database.get(META_KEY) === undefined && database.get(MARK_KEY) === undefined) return;
   const mark = { key: MARK_KEY, value: sealRecord(MARK_KEY, new Uint8Array()) };
   yield (done) => database.write([{ key: META_KEY }, mark], { sync: true }, done);

@@ -57,7 +57,14 @@ function isOnWith(hasAdminToken: boolean, wasGuarded: boolean): boolean {
 
 describe('access control', () => {
   test('applies to all replicas once one with an admin token has led', () => {
-    const world = guardedWorld(2);
+    const world = new CalmWorld(3, {}, 0, undefined, { tokensEveryMs: 1, withoutAdminToken: 2 });
+    for (const replica of world.replicas) replica.start();
+    // The only replica with a token must not win the first election.
+    world.until(() => world.replica(3).directory.genesis !== undefined, 'the genesis');
+    world.replica(3).crash('kill');
+    world.untilReady([1, 2]);
+    world.replica(3).start();
+    world.untilReady([3]);
     expect(world.leader).not.toBe(3);
     const isOn = (id: number): boolean => world.host(id).access().isOn;
     expect([1, 2, 3].map(isOn)).toEqual([false, false, true]);

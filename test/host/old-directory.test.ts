@@ -1,5 +1,5 @@
 /** When a replica may touch a directory of an old version. */
-import { expect, test } from 'vitest';
+import { assert, expect, test } from 'vitest';
 import type { Notice } from '../../src/notices/notice.ts';
 import type { Level } from '../../src/paxos/cluster-level.ts';
 import type { Membership } from '../../src/paxos/membership.ts';
@@ -40,7 +40,7 @@ class Bench {
           return level();
         },
         noteLevel: (raised) => {
-          expect(this.writes).toBe(0);
+          assert.equal(this.writes, 0, 'the format is raised before the first write');
           this.level = raised;
         },
       },

@@ -278,7 +278,7 @@ test.each([
   ]);
   world.runMs(LIMIT_MS);
   expect(world.replicas.map(({ host }) => host?.status().ready)).toEqual([false, false, false]);
-  expect(world.store(struck).item('late19')).toBeUndefined();
+  expect(world.host(struck).store).toBeUndefined();
 });
 
 test.each(['linearizable', 'local'] as const)(

@@ -6,7 +6,7 @@ import { systemKey } from '../../src/kv/system-records.ts';
 import type { Entry } from '../../src/storage/database/database.ts';
 import { DamagedStateError } from '../../src/storage/database/storage-error.ts';
 import type { Engine } from '../../src/storage/engine/engine.ts';
-import { resultOf, run, type Task } from '../../src/storage/engine/task.ts';
+import { type Outcome, resultOf, run, type Task } from '../../src/storage/engine/task.ts';
 import { META_KEY } from '../../src/storage/state/state-meta.ts';
 import type { Changes } from '../../src/storage/state/state.ts';
 import { clearRemains, convert, holdsLegacyStore } from '../../src/upgrade/conversion.ts';
@@ -85,21 +85,22 @@ test.for([1, 2, 3])('a power cut at any step loses nothing (seed %i)', async (se
   const expected = await contentOf(engine);
   const random = seededRandom(-seed);
   const cutIn = new Set<string>();
-  for (let steps = 1, isDone = false; !isDone; steps += 1) {
+  const ended: Outcome<void>[] = [];
+  for (let steps = 1; ended.length === 0; steps += 1) {
     let queue: (() => void)[] | undefined;
     const schedule = (complete: () => void) =>
       void (queue?.push(complete) ?? queueMicrotask(complete));
     const database = new MemoryDatabase({ schedule });
     await write(database, writesOf(records));
     queue = [];
-    run(database, start(database), (outcome) => (isDone = 'result' in outcome));
+    run(database, start(database), (outcome) => ended.push(outcome));
     // Most steps are lookups, which change nothing.
     for (let left = steps; left > 0 && queue.length > 0;) {
       const isWriting = queue.length === 1;
       queue.shift()?.();
       if (isWriting) left -= 1;
     }
-    expect(isDone || queue.length > 0).toBe(true);
+    expect(ended).toEqual(queue.length > 0 ? [] : [{ result: undefined }]);
     database.crash({
       survives: () => random() < 0.5,
       choose: (below) => Math.floor(random() * below),

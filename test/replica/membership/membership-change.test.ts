@@ -136,7 +136,7 @@ describe('after a restart', () => {
     world.runMs(2_000);
     world.replica(out).crash();
     world.replica(out).start();
-    world.until(() => world.host(out).status().epoch === 2, 'it is up');
+    world.until(() => world.host(out).replica !== undefined, 'it is up');
     expect(world.host(out).status().reasons.join()).toContain(
       'not been a member of its cluster since epoch 2',
     );

@@ -44,6 +44,7 @@ test('the leader answers at once, and includes every acknowledged write', () => 
   const [grant] = world.read(leader, { consistency: 'lease' }).answers;
   expect(grant).toEqual({
     type: 'granted',
+    store: world.store(leader),
     consistency: 'lease',
     readIndex: written.slot,
     revision: written.answer.revision,

@@ -29,7 +29,7 @@ function alone(limits: Partial<ReplicaLimits> = {}) {
   /** For how many whole seconds from now the record stays. */
   const secondsLeft = (key: string): number => {
     const sinceMs = world.time.nowMs();
-    world.until(() => world.host(1).store.item(key) === undefined, 'end');
+    world.until(() => world.store(1).item(key) === undefined, 'end');
     return Math.round((world.time.nowMs() - sinceMs) / 1_000);
   };
   return { world, write, secondsLeft };

@@ -34,8 +34,8 @@ test('every key of a lost lease is dropped and named, however many there are', a
 test('a token that the cluster did not accept stays invalid, and access control is on', async () => {
   const store = new Store();
   store.do({ type: 'tokenCreate', name: 'old', hash: '1'.repeat(64), rules: [] });
-  store.items.delete(ACCESS_KEY);
-  const { engine } = await repaired(store.items);
+  const unlisted = [...store.items].filter(([key]) => key === tokenKey('old'));
+  const { engine } = await repaired(new Map(unlisted));
   expect([engine.item(tokenKey('old')), readAccess(engine).isOn]).toEqual([undefined, true]);
 });
 
