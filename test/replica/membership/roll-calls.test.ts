@@ -128,6 +128,15 @@ test('a member that accepts proposals does not get a vote while it lacks older s
   expect(world.order({ type: 'promote', id: reader }).type).toBe('refused');
 });
 
+test('a roll call waits for a new voter, even if the quorums could do without it', () => {
+  const world = new CalmWorld(3, {}, 1).start();
+  world.add(4, 'nonVoting');
+  world.untilReady([4]);
+  world.runMs(2_000);
+  world.replica(4).hangDisk(150);
+  expect(world.order({ type: 'promote', id: 4 })).toMatchObject({ type: 'changed' });
+});
+
 test('a voter that moves is excused from the roll call only if the leader cannot reach it', () => {
   const world = new CalmWorld(5, {}, 0, undefined, { quorums: { phase1: 4, phase2: 2 } }).start();
   const [moving = 0, dead = 0] = world.followers;
