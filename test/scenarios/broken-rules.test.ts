@@ -25,6 +25,7 @@ async function explored(rule: BrokenRule): Promise<explorer.FoundViolation | und
     '../test/harness/explorer',
     '../test/harness/checkers',
     'paxos',
+    'runtime',
   ]);
   return explore(new CoreSystem({ ...DEFAULT_CORE_SCOPE, slots: 1 })).violation;
 }

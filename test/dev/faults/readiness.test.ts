@@ -1,21 +1,26 @@
 import { describe, expect, test } from 'vitest';
 import { membersAmong, type Member } from '../../../src/dev/faults/members.ts';
 import { obstacleOf } from '../../../src/dev/faults/readiness.ts';
+import { notice, type Notice } from '../../../src/notices/notice.ts';
 import { memberWith, statusWith } from '../../support/replica-status.ts';
 import type { LinkTable } from '../../../src/dev/links/fault-table.ts';
 import type { ClusterStatus } from '../../../src/client/routes/cluster.ts';
 
 const IDS = [1, 2, 3];
 
-function statusOf(epoch: number, ids: readonly number[], ...reasons: string[]): ClusterStatus {
+function statusOf(epoch: number, ids: readonly number[], ...reasonCodes: Notice[]): ClusterStatus {
   const members = ids.map((id) => memberWith(id));
-  return statusWith({ epoch, ready: reasons.length === 0, reasons, members });
+  return statusWith({ epoch, ready: reasonCodes.length === 0, reasonCodes, members });
 }
 
 const replica = (id: number, state = 'running') => ({ id, state, clientUrl: '' });
 
-const REFUSAL = 'replica 2 of cluster 0a1b refused this replica: its data directory is empty';
-const SUSPECT = statusOf(1, IDS, 'suspect: its log ends early');
+const REFUSAL = notice('refused_until_added', {
+  replica: 2,
+  clusterId: '0a1b',
+  cause: 'its data directory is empty',
+});
+const SUSPECT = statusOf(1, IDS, notice('suspect', { cause: 'its log ends early' }));
 
 /** What keeps replica 1 from becoming ready. */
 function obstacle(
@@ -30,7 +35,7 @@ function obstacle(
 
 describe('the members of a cluster', () => {
   test('are those of the latest epoch that any replica knows', () => {
-    const statuses = [statusOf(4, [1, 2]), undefined, statusOf(3, IDS, 'removed: since epoch 4')];
+    const statuses = [statusOf(4, [1, 2]), undefined, statusOf(3, IDS)];
     const { members, removed } = membersAmong(
       IDS.map((id) => replica(id)),
       statuses,
