@@ -8,8 +8,8 @@
  *   dist/embed    `synod/server` and `synod/paxos`, in the same two formats
  *   dist/ui       the web UI and the course (bundle-ui.mjs)
  *
- * The `dependencies` of package.json stay out of these bundles, except `INLINED`: Node loads them
- * from node_modules.
+ * The `dependencies` of package.json stay out of these bundles: Node loads them from node_modules.
+ * Only the CLI has a copy of one, `INLINED`.
  */
 import { chmodSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -28,11 +28,9 @@ const ENTRY_POINTS = {
 };
 const COMMON_JS = '{ "type": "commonjs" }\n';
 const { dependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
+const PACKAGES = Object.keys(dependencies).map((name) => new RegExp(`^${name}(/|$)`));
 /** Loading this package would add 15 ms to each command, for one small function. */
 const INLINED = '@exodus/bytes';
-const PACKAGES = Object.keys(dependencies)
-  .filter((name) => name !== INLINED)
-  .map((name) => new RegExp(`^${name}(/|$)`));
 
 await bundleServer();
 await bundleCli();
@@ -85,7 +83,7 @@ async function bundleCli() {
   await build({
     input: { synod: 'src/cli/main.ts' },
     platform: 'node',
-    external: PACKAGES,
+    external: PACKAGES.filter((pattern) => !pattern.test(INLINED)),
     plugins: [{ name: 'compiled-urls', transform: withCompiledUrl }],
     output: {
       dir: 'dist/cli',

@@ -137,6 +137,7 @@ export class PeerHandlers implements NetworkHandlers {
   onMessage(from: ReplicaId, message: PeerMessage, knownWrites: KnownWrites): void {
     this.#address.isReached = true;
     if (!isBootstrap(message)) return this.#replica?.onMessage(from, message, knownWrites);
+    if (message.type === 'genesis') this.#lifecycle.oldDirectory.hear(message.membership);
     const forks = this.#replica?.repair.forks;
     // A suspect with a damaged log only introduces itself, but its state counts in a fork.
     if (message.type === 'introduce') forks?.admits(from, knownWrites.history, message);
@@ -157,7 +158,9 @@ export class PeerHandlers implements NetworkHandlers {
   }
 
   isLost(): boolean {
-    return this.#lifecycle.snapshots.isRebuilding || (this.#running?.leaderlessMs ?? 0) >= LOST_MS;
+    const { oldDirectory, snapshots } = this.#lifecycle;
+    if (snapshots.isRebuilding || oldDirectory.awaitsQuorum) return true;
+    return (this.#running?.leaderlessMs ?? 0) >= LOST_MS;
   }
 
   get #running(): RunningReplica | undefined {

@@ -40,10 +40,12 @@ export const CATALOGUE = {
     'its state ends at slot {slot}, but its log begins above slot {floor}; fetching the state from a peer',
 
   // Not ready: while it takes over the data of an old version.
-  conversion_needs_room:
-    'converting its data from an old format needs {diskMiB} MiB of disk space and {memoryMiB} MiB of memory for keys, but it has {spareDiskMiB} MiB and {keyMemoryMiB} MiB. Nothing has changed. Free disk space, or give it more memory and restart it',
+  conversion_needs_disk:
+    'converting its data from an old format needs {diskMiB} MiB of disk space. Nothing has changed. Free {moreMiB} MiB more, which includes the space that a replica always keeps free, and it goes on by itself',
+  conversion_needs_memory:
+    'converting its data from an old format needs {memoryMiB} MiB of memory for keys, but it has {keyMemoryMiB} MiB. Nothing has changed. Give it more memory and restart it',
   upgrade_waits:
-    'its cluster is too old for a rolling upgrade, so it leaves its data unchanged until {missing} more of the replicas {replicas} can start with version {version}. Either stop all replicas and start them with this version, which pauses the service. Or, without a pause, start the old version here again, upgrade to 0.8.0, run "synod upgrade finish", and wait until no migration is left',
+    'its cluster is too old for a rolling upgrade, so it leaves its data unchanged until {missing} more of the replicas {replicas} can convert theirs to version {version}. Either start all replicas with this version: that pauses the service, and then the only way back is a backup. Or, without a pause, start the old version here again, upgrade to 0.8.0, run "synod upgrade finish", and wait until no migration is left. If one of them already runs this version, its log says what it lacks. If too few still have their data, use "synod recover"',
   converting: 'converting its data from an old format: {percent} % done',
   raising_level: 'the cluster is at the old level {level}, which its next leader raises',
 

@@ -19,7 +19,8 @@ const FOR_OPERATOR = [
   'awaiting_versions',
   'refused_until_added',
   'upgrade_waits',
-  'conversion_needs_room',
+  'conversion_needs_disk',
+  'conversion_needs_memory',
 ] as const;
 
 export class StartProgress {

@@ -255,11 +255,11 @@ function buildHost(parts: Parts): Host {
     upgrade: {
       database: () => directory.state,
       room: () => ({
-        diskBytes: diskSpace.spareBytes,
+        diskBytes: diskSpace.lastingSpareBytes,
         memoryBytes: usableBytesOf(replicaLimits(config).keyMemoryBytes),
       }),
       onStep: (step) => {
-        const needsOperator = hasCode(step, 'upgrade_waits', 'conversion_needs_room');
+        const needsOperator = !hasCode(step, 'checking_state', 'converting');
         logger[needsOperator ? 'warn' : 'info']({ code: step.code }, step.text);
       },
     },

@@ -4,7 +4,8 @@
  * 1. It checks that there is room for the conversion. Until there is, it answers no probe.
  * 2. It waits until a quorum of voters answers with this version. Whoever restarts one machine after
  *    the other learns here, with the rest still serving, that the next one will pause the service.
- *    Nothing has changed so far, so the old version still starts on the directory.
+ *    Nothing has changed so far, so the old version still starts on the directory. A replica that
+ *    has missed a change of members would ask the wrong ones, until a peer shows it the later ones.
  * 3. It raises the directory's format, and converts a legacy store (conversion.ts).
  *
  * The replica then starts as usual, and leaves the old epoch (raise.ts).
@@ -13,7 +14,7 @@ import { firstVersionOf } from '../levels/level-versions.ts';
 import { type Notice, notice } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { type Level, NEWEST_LEVEL } from '../paxos/cluster-level.ts';
-import { type Incarnation, type Membership, votersOf } from '../paxos/membership.ts';
+import { type Incarnation, memberOf, type Membership, votersOf } from '../paxos/membership.ts';
 import type { Database, WriteDone } from '../storage/database/database.ts';
 import { caught, StorageError } from '../storage/database/storage-error.ts';
 import type { EngineOptions } from '../storage/engine/open-engine.ts';
@@ -26,7 +27,7 @@ import { endsOldEpochs, isOldEpoch } from './raise.ts';
 export interface UpgradeSurroundings {
   /** The database of the current state. */
   readonly database: () => Database;
-  /** The disk space to spare, and the memory for keys. */
+  /** The disk space to spare, which may be negative, and the memory for keys. */
   readonly room: () => Room;
   /** Tells the operator's log what the replica waits for, and how far it has got. */
   readonly onStep: (step: Notice) => void;
@@ -56,6 +57,8 @@ export class OldDirectory {
   #step: 'none' | 'measuring' | 'waiting' | 'converting' | 'closed' = 'none';
   #waitsFor: Notice | undefined;
   #logged = '';
+  /** The membership whose quorum it waits for, while it does. */
+  #awaited: Membership | undefined;
   #resume: WriteDone | undefined;
 
   constructor(options: OldDirectoryOptions) {
@@ -82,6 +85,17 @@ export class OldDirectory {
     });
   }
 
+  get awaitsQuorum(): boolean {
+    return this.#awaited !== undefined;
+  }
+
+  /** Notes a membership that a running peer has sent (repair/missed-epochs.ts). */
+  hear(shown: Membership): void {
+    const { directory, self } = this.#options;
+    if (shown.clusterId !== this.#awaited?.clusterId || shown.epoch <= this.#awaited.epoch) return;
+    if (memberOf(shown, self)?.incarnation === directory.incarnation) this.#awaited = shown;
+  }
+
   tick(): void {
     const resume = this.#resume;
     this.#resume = undefined;
@@ -99,6 +113,7 @@ export class OldDirectory {
     const isOld = isOldEpoch(latest);
     const needs = isLegacy ? yield* this.#awaitRoom(database) : NO_NEEDS;
     if ((isOld || isLegacy) && directory.level < NEWEST_LEVEL) yield* this.#awaitQuorum(latest);
+    this.#awaited = undefined;
     if (isOld) directory.noteLevel(NEWEST_LEVEL);
     if (isLegacy) {
       let copied = 0;
@@ -130,14 +145,8 @@ export class OldDirectory {
     const copiedBytes = [...files.values()].reduce((sum, bytes) => sum + bytes, 0);
     for (;;) {
       const room = this.#options.upgrade.room();
-      const spareBytes = room.diskBytes + copiedBytes;
-      if (needs.diskBytes <= spareBytes && needs.memoryBytes <= room.memoryBytes) return needs;
-      const step = notice('conversion_needs_room', {
-        diskMiB: Math.ceil(needs.diskBytes / MIB),
-        memoryMiB: Math.ceil(needs.memoryBytes / MIB),
-        spareDiskMiB: Math.floor(spareBytes / MIB),
-        keyMemoryMiB: Math.floor(room.memoryBytes / MIB),
-      });
+      const step = lackOf(needs, { ...room, diskBytes: room.diskBytes + copiedBytes });
+      if (step === undefined) return needs;
       this.#enter('measuring', step, step.code);
       yield (done) => (this.#resume = done);
     }
@@ -151,6 +160,7 @@ export class OldDirectory {
     const voters = votersOf(membership);
     const toAsk = voters.filter(({ id }) => id !== self);
     const ready = new Set([self]);
+    this.#awaited = membership;
     for (;;) {
       const replicas = voters.map(({ id }) => id).filter((id) => !ready.has(id));
       const missing = needed - (voters.length - replicas.length);
@@ -166,6 +176,7 @@ export class OldDirectory {
         });
       }
       yield (done) => (this.#resume = done);
+      if (this.#awaited !== membership) return yield* this.#awaitQuorum(this.#awaited);
     }
   }
 
@@ -181,4 +192,17 @@ export class OldDirectory {
     if (logged !== this.#logged) this.#options.upgrade.onStep(waitsFor);
     this.#logged = logged;
   }
+}
+
+function lackOf(needs: Room, room: Room): Notice | undefined {
+  if (needs.diskBytes > room.diskBytes) {
+    const diskMiB = Math.ceil(needs.diskBytes / MIB);
+    const moreMiB = Math.ceil((needs.diskBytes - room.diskBytes) / MIB);
+    return notice('conversion_needs_disk', { diskMiB, moreMiB });
+  }
+  if (needs.memoryBytes <= room.memoryBytes) return undefined;
+  return notice('conversion_needs_memory', {
+    memoryMiB: Math.ceil(needs.memoryBytes / MIB),
+    keyMemoryMiB: Math.floor(room.memoryBytes / MIB),
+  });
 }

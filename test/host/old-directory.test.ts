@@ -122,13 +122,16 @@ test('a peer that has gone back to the old version no longer counts', async () =
   expect((await bench.settle()).isOpen).toBe(false);
 });
 
-test.for(['diskBytes', 'memoryBytes'] as const)(
+test.for([
+  ['diskBytes', -20 * MIB, 'needs 3 MiB of disk space. Nothing has changed. Free 23 MiB more'],
+  ['memoryBytes', 10, 'needs 1 MiB of memory for keys, but it has 0 MiB'],
+] as const)(
   'without enough %s it says what it needs, and counts for no peer',
-  async (short) => {
+  async ([short, bytes, text]) => {
     const bench = new Bench();
     const { room } = bench;
     bench.versions.set(2, '0.9.0');
-    bench.room = { ...room, [short]: 10 };
+    bench.room = { ...room, [short]: bytes };
     await bench.start({});
     expect(bench).toMatchObject({
       isOpen: false,
@@ -136,11 +139,25 @@ test.for(['diskBytes', 'memoryBytes'] as const)(
       level: 1,
       old: { answersProbes: false },
     });
-    expect(bench.old.waitsFor?.text).toContain('needs 3 MiB of disk space and 1 MiB of memory');
+    expect(bench.old.waitsFor?.text).toContain(text);
     bench.room = room;
     expect(await bench.settle()).toMatchObject({ isOpen: true, old: { answersProbes: true } });
   },
 );
+
+test('a replica that has missed a change of members asks those that a peer shows it', async () => {
+  const bench = await new Bench().start({ level: 7 });
+  const { members, ...later } = { ...genesisOf([1, 3, 4], IDENTITY.clusterId), epoch: 3 };
+  const { incarnation } = IDENTITY;
+  const named = members.map((one) => Object.assign({}, one, { incarnation }));
+  bench.old.hear({ ...later, members: named, clusterId: 'f'.repeat(32) });
+  bench.old.hear({ ...later, members: named.slice(1) });
+  expect((await bench.settle()).old.waitsFor?.values).toMatchObject({ replicas: [2, 3] });
+  bench.old.hear({ ...later, members: named });
+  expect((await bench.settle()).old.waitsFor?.values).toMatchObject({ replicas: [3, 4] });
+  bench.versions.set(4, '0.9.0');
+  expect(await bench.settle()).toMatchObject({ isOpen: true, old: { awaitsQuorum: false } });
+});
 
 test('a pending migration at level 8 waits too, and 0.8.0 can still open the result', async () => {
   const bench = await new Bench().start({ level: 8 });

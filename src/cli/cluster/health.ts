@@ -55,7 +55,8 @@ export async function health({ session }: Call<object>): Promise<number> {
     out.json({ healthy: isHealthy, checks, ...warningFields(warnings) });
   } else {
     for (const { check, detail, ok } of checks) out.verdict(ok, check, detail);
-    for (const warning of textsOf(warnings)) out.note(`Warning: ${warning}`);
+    // The checks have said why a replica is not ready.
+    for (const warning of textsOf(warningsOf(view, views))) out.note(`Warning: ${warning}`);
   }
   return isHealthy ? EXIT.done : EXIT.unhealthy;
 }

@@ -2,7 +2,7 @@
 import { levelOf, NEWEST_LEVEL } from '../../paxos/cluster-level.ts';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
-import { viewCluster, viewFrom } from './cluster-view.ts';
+import { countVoters, viewCluster, viewFrom, votersSentence } from './cluster-view.ts';
 import { type ChangeOptions, change } from './membership-change.ts';
 import { upgradeObstacle } from './upgrade-obstacle.ts';
 
@@ -21,6 +21,10 @@ export async function upgrade({ session }: Call<object>): Promise<void> {
     ['level', `${level} of ${Math.max(level, NEWEST_LEVEL)}`],
     ...versions.map(({ id, version }) => [`replica ${id}`, version || 'unknown'] as const),
   ]);
+  // A replica that waits for the others to be upgraded does not tell them its new version.
+  for (const { id } of members.filter(({ reachable }) => !reachable))
+    session.out.note(`Replica ${id} is silent, and may run another version now: see synod health.`);
+  if (members.length === 0) session.out.note(votersSentence(countVoters(view), view));
   for (const warning of warnings) session.out.note(`Warning: ${warning}`);
   const obstacle = upgradeObstacle([view]);
   if (obstacle !== undefined) session.out.note([`Warning: ${obstacle}`, ...BOTH_WAYS].join('\n  '));
@@ -33,7 +37,9 @@ export async function check({ session }: Call<object>): Promise<void> {
   if (views.every(({ members }) => members.length === 0)) {
     throw (
       asked.find((one) => one.status === 'rejected')?.reason ??
-      new CommandError(EXIT.notDone, 'no replica tells its level', ['see why:  synod health'])
+      new CommandError(EXIT.notDone, 'every replica that answers is still starting', [
+        'see why:  synod health',
+      ])
     );
   }
   const obstacle = upgradeObstacle(views);

@@ -77,8 +77,18 @@ export class DiskMonitor {
 
   /** Bytes that can be written before free space nears the hard watermark. */
   get spareBytes(): number {
+    return Math.max(0, this.#aboveHardBytes);
+  }
+
+  /** `spareBytes` once the startup reserve is taken. If negative, that much must be freed first. */
+  get lastingSpareBytes(): number {
+    const startBytes = START_RESERVE_FACTOR * this.#options.marks.reserveBytes;
+    return this.#aboveHardBytes - Math.max(0, startBytes - this.#startReserve.bytes);
+  }
+
+  get #aboveHardBytes(): number {
     const { hardBytes } = this.#options.marks;
-    return Math.max(0, this.#capacityBytes - hardBytes - Math.floor(hardBytes / 8));
+    return this.#capacityBytes - hardBytes - Math.floor(hardBytes / 8);
   }
 
   get freeBytes(): number {

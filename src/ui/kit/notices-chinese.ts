@@ -30,13 +30,17 @@ export const CHINESE: Readonly<Record<NoticeCode, string>> = {
   missing_slots:
     '状态数据止于槽位 {slot}，但日志从槽位 {floor} 之后才开始；正在从其他副本获取状态数据',
 
-  // Not ready: while it runs.
-  conversion_needs_room:
-    '转换旧格式的数据需要 {diskMiB} MiB 磁盘空间和 {memoryMiB} MiB 键内存，但目前只有 {spareDiskMiB} MiB 和 {keyMemoryMiB} MiB。数据未作任何改动。请释放磁盘空间，或增加内存后重启',
+  // Not ready: while it takes over the data of an old version.
+  conversion_needs_disk:
+    '转换旧格式的数据需要 {diskMiB} MiB 磁盘空间。数据未作任何改动。请再释放 {moreMiB} MiB（含副本始终预留的空间），之后会自动继续',
+  conversion_needs_memory:
+    '转换旧格式的数据需要 {memoryMiB} MiB 键内存，但目前只有 {keyMemoryMiB} MiB。数据未作任何改动。请增加内存后重启',
   upgrade_waits:
-    '集群版本太旧，无法滚动升级。副本 {replicas} 中还需有 {missing} 个能以 {version} 版本启动，在此之前本副本不会改动数据。可以停止所有副本，再全部以此版本启动，服务会暂停；若不能暂停，请在本机重新启动旧版本，先升级到 0.8.0，运行 "synod upgrade finish"，并等待迁移全部结束',
+    '集群版本太旧，无法滚动升级。副本 {replicas} 中还需有 {missing} 个能把数据转换到 {version} 版本，在此之前本副本不会改动数据。可以让所有副本都以此版本启动：服务会暂停，之后只能靠备份回退。若不能暂停，请在本机重新启动旧版本，先升级到 0.8.0，运行 "synod upgrade finish"，并等待迁移全部结束。如果其中某个副本已在运行此版本，它的日志会说明还缺什么。如果仍保有数据的副本太少，请使用 "synod recover"',
   converting: '正在转换旧格式的数据：已完成 {percent}%',
   raising_level: '集群仍处于旧的级别 {level}，下一任领导者会提升级别',
+
+  // Not ready: while it runs.
   removed: '自纪元 {epoch} 起已被移出集群；其他副本在该纪元选出领导者后，即可将其关闭',
   suspect:
     '数据可疑：{cause}；投票记录可能丢失，已暂停投票。领导者与其余副本形成多数派后，该副本会自动重新加入',

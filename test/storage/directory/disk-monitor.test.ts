@@ -85,6 +85,15 @@ describe('a monitor', () => {
     expect(monitor.spareBytes).toBe(0);
   });
 
+  test('says how much to free so that some bytes fit beside all reserves', async () => {
+    const disk = new Disk();
+    disk.room = 100;
+    const monitor = await disk.open();
+    disk.room += 50 - monitor.lastingSpareBytes;
+    await becomes('room', () => monitor.lastingSpareBytes === 50);
+    expect(monitor.spareBytes).toBeGreaterThanOrEqual(50);
+  });
+
   test('deletes the reserve when the disk is full, which does not change the level, and creates it again', async () => {
     const disk = new Disk();
     const monitor = await disk.open();

@@ -45,7 +45,7 @@ import { CLOSE_MS, Launcher } from './launcher.ts';
 import { readerOf } from './released-reader.ts';
 
 const UPGRADE_PROBES: { readonly [Code in Notice['code']]?: ProbeName } = {
-  conversion_needs_room: 'conversionLackedRoom',
+  conversion_needs_disk: 'conversionLackedRoom',
   upgrade_waits: 'upgradeAwaitedQuorum',
   converting: 'conversionBegun',
 };
