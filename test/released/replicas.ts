@@ -14,6 +14,8 @@ export interface ReplicasOptions {
   /** The program and its `main.js`. By default, this build. */
   readonly commandOf?: (id: number) => readonly string[];
   readonly settings?: object;
+  /** By default, the three members. */
+  readonly ids?: readonly number[];
 }
 
 /** Writes their configuration files. The caller starts and ends them. */
@@ -21,7 +23,7 @@ export function replicasIn(folder: string, options: ReplicasOptions): readonly R
   const { commandOf = () => [process.execPath, 'dist/src/main.js'], settings } = options;
   const secretFile = join(folder, 'secret');
   drawSecret(secretFile);
-  const plans = [1, 2, 3].map((id): ReplicaPlan => {
+  const plans = (options.ids ?? [1, 2, 3]).map((id): ReplicaPlan => {
     const port = options.firstPort + 10 * (id - 1);
     const directory = join(folder, `replica-${id}`);
     return {

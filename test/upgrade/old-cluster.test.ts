@@ -23,20 +23,32 @@ function ask({ clientUrl }: ReplicaProcess, path: string, init: RequestInit = {}
 
 const textOf = async (replica: ReplicaProcess, path: string) => (await ask(replica, path)).text();
 
-it('loses no write, and is told before the service pauses', async ({ skip }) => {
+/** The processes of both versions, on the same data. */
+function oldCluster(skip: (reason: string) => void, ids: readonly number[]) {
   const reason = whyNoRelease(LAST_RELEASE.commit);
   if (reason !== undefined) skip(reason);
   const folder = temporaryFolder();
   unpack('test/released/73bd81f6/closed.tar.br', folder);
-  const options = {
-    firstPort: 22_700,
-    hasEtcd: true,
-    environment: { SYNOD_ADMIN_TOKEN: ADMIN_TOKEN },
-  };
+  const environment = { SYNOD_ADMIN_TOKEN: ADMIN_TOKEN };
+  const options = { firstPort: 22_700, hasEtcd: true, environment, ids };
   const main = join(buildRelease(LAST_RELEASE.commit).folder, 'dist/src/main.js');
   const old = replicasIn(folder, { ...options, commandOf: () => [process.execPath, main] });
   const today = replicasIn(folder, options);
   for (const replica of [...old, ...today]) onTestFinished(() => replica.kill());
+  return { old, today };
+}
+
+async function post(replica: ReplicaProcess, path: string, body: object): Promise<void> {
+  const init = {
+    method: 'POST',
+    body: JSON.stringify(body),
+    headers: { ...headers, 'Content-Type': 'application/json' },
+  };
+  await until(async () => (await ask(replica, path, init)).ok, LIMIT_MS);
+}
+
+it('loses no write, and is told before the service pauses', async ({ skip }) => {
+  const { old, today } = oldCluster(skip, [1, 2, 3]);
   const [oldOne, oldTwo, oldThree] = old;
   const [one, two, three] = today;
   assert(oldOne && oldTwo && oldThree && one && two && three);
@@ -55,7 +67,7 @@ it('loses no write, and is told before the service pauses', async ({ skip }) => 
   const startWaiting = async (replica: ReplicaProcess): Promise<void> => {
     const before = replica.wholeLog().length;
     replica.start();
-    await until(() => replica.wholeLog().slice(before).includes('Either stop all'), LIMIT_MS);
+    await until(() => replica.wholeLog().slice(before).includes('Either start all'), LIMIT_MS);
     expect((await fetch(`${replica.clientUrl}/readyz`)).status).toBe(503);
   };
   await Promise.all(old.map((replica) => start(replica, LIMIT_MS)));
@@ -71,17 +83,7 @@ it('loses no write, and is told before the service pauses', async ({ skip }) => 
 
   await oldOne.stop();
   await startWaiting(one);
-  await until(
-    async () =>
-      (
-        await ask(oldThree, 'cluster/leader', {
-          method: 'POST',
-          body: '{"to":3}',
-          headers: { ...headers, 'Content-Type': 'application/json' },
-        })
-      ).ok,
-    LIMIT_MS,
-  );
+  await post(oldThree, 'cluster/leader', { to: 3 });
   await write(oldThree);
   const history = await textOf(oldThree, 'history/step-0');
   await oldTwo.kill();
@@ -107,4 +109,25 @@ it('loses no write, and is told before the service pauses', async ({ skip }) => 
   oldThree.start();
   await oldThree.child.ended;
   expect(oldThree.logTail()).toContain('has format version 13');
+});
+
+it('a dead machine does not block it, even if a survivor has missed a change of members', async ({
+  skip,
+}) => {
+  const { old, today } = oldCluster(skip, [1, 2, 3, 4]);
+  const [oldOne, oldTwo, oldThree, oldFour] = old;
+  const [, , three, four] = today;
+  assert(oldOne && oldTwo && oldThree && oldFour && three && four);
+  await Promise.all([oldOne, oldTwo, oldThree].map((replica) => start(replica, LIMIT_MS)));
+  await post(oldOne, 'cluster/leader', { to: 1 });
+  await oldThree.stop();
+  oldFour.start();
+  const { clientUrl, peerUrl } = oldFour.plan;
+  await post(oldOne, 'cluster/members/2/replace', { id: 4, clientUrl, peerUrl });
+  await until(async () => (await fetch(`${clientUrl}/readyz`)).ok, LIMIT_MS);
+  expect((await ask(oldFour, 'kv/missed', { method: 'PUT', body: 'by 3' })).ok).toBe(true);
+  await Promise.all(old.map((replica) => replica.kill()));
+
+  await Promise.all([start(three, LIMIT_MS), start(four, LIMIT_MS)]);
+  expect(await textOf(three, 'kv/missed')).toBe('by 3');
 });
