@@ -259,7 +259,7 @@ function buildHost(parts: Parts): Host {
         memoryBytes: usableBytesOf(replicaLimits(config).keyMemoryBytes),
       }),
       onStep: (step) => {
-        const needsOperator = !hasCode(step, 'checking_state', 'converting');
+        const needsOperator = !hasCode(step, 'checking_state', 'raising_level', 'converting');
         logger[needsOperator ? 'warn' : 'info']({ code: step.code }, step.text);
       },
     },

@@ -13,7 +13,7 @@
 import { firstVersionOf } from '../levels/level-versions.ts';
 import { type Notice, notice } from '../notices/notice.ts';
 import type { ReplicaId } from '../paxos/ballot.ts';
-import { type Level, NEWEST_LEVEL } from '../paxos/cluster-level.ts';
+import { type Level, levelOf, NEWEST_LEVEL } from '../paxos/cluster-level.ts';
 import { type Incarnation, memberOf, type Membership, votersOf } from '../paxos/membership.ts';
 import type { Database, WriteDone } from '../storage/database/database.ts';
 import { caught, StorageError } from '../storage/database/storage-error.ts';
@@ -70,8 +70,10 @@ export class OldDirectory {
     return this.#waitsFor;
   }
 
+  /** A peer that has missed this replica's removal must not count it towards a quorum. */
   get answersProbes(): boolean {
-    return this.#step !== 'measuring';
+    const isRemoved = this.#awaited && memberOf(this.#awaited, this.#options.self) === undefined;
+    return this.#step !== 'measuring' && isRemoved !== true;
   }
 
   /** Calls `done` once the state can be opened as an engine. `latest` is the last known membership. */
@@ -107,12 +109,14 @@ export class OldDirectory {
   }
 
   *#prepare(database: Database, latest: Membership): Task<void> {
-    const { directory, self, stagedEngine, staging } = this.#options;
+    const { directory, self, stagedEngine, staging, upgrade } = this.#options;
     // If the state cannot be read, the step that uses it fails, and the replica repairs it.
     const isLegacy = caught(() => holdsLegacyStore(database)) === true;
     const isOld = isOldEpoch(latest);
     const needs = isLegacy ? yield* this.#awaitRoom(database) : NO_NEEDS;
     if ((isOld || isLegacy) && directory.level < NEWEST_LEVEL) yield* this.#awaitQuorum(latest);
+    if (isOld && this.#awaited !== undefined)
+      upgrade.onStep(notice('raising_level', { level: levelOf(latest) }));
     this.#awaited = undefined;
     if (isOld) directory.noteLevel(NEWEST_LEVEL);
     if (isLegacy) {

@@ -92,6 +92,7 @@ test('nothing changes until a quorum runs the new version, and one voter may sta
   expect(bench.steps.map(({ code, values }) => values.percent ?? code)).toEqual([
     'checking_state',
     'upgrade_waits',
+    'raising_level',
     0,
     100,
   ]);
@@ -157,6 +158,12 @@ test('a replica that has missed a change of members asks those that a peer shows
   expect((await bench.settle()).old.waitsFor?.values).toMatchObject({ replicas: [3, 4] });
   bench.versions.set(4, '0.9.0');
   expect(await bench.settle()).toMatchObject({ isOpen: true, old: { awaitsQuorum: false } });
+});
+
+test('a removed replica counts for no peer', async () => {
+  expect((await new Bench().start({})).old.answersProbes).toBe(true);
+  const removed = await new Bench().start(genesisOf([2, 3, 4], IDENTITY.clusterId));
+  expect(removed).toMatchObject({ isOpen: false, old: { answersProbes: false } });
 });
 
 test('a pending migration at level 8 waits too, and 0.8.0 can still open the result', async () => {
