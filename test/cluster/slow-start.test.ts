@@ -13,7 +13,11 @@ const LIMIT_MS = 60_000;
 /** A build with a delay at each `await` of the files that open and close a replica. */
 function buildDelayed(): string {
   const folder = join(copyBuild([], ['src']), 'src');
-  for (const file of ['replica-process.js', 'server.js', 'storage/directory/data-directory.js']) {
+  for (const file of [
+    'replica-process.js',
+    'server/server.js',
+    'storage/directory/data-directory.js',
+  ]) {
     const parts = readFileSync(join(folder, file), 'utf8').split(/\bawait /);
     expect(parts.length).toBeGreaterThan(3);
     writeFileSync(join(folder, file), parts.join(DELAY));

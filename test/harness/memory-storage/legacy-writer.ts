@@ -5,6 +5,7 @@
 import { crc32 } from 'node:zlib';
 import { encodeItem, type Item } from '../../../src/kv/item.ts';
 import type { Key } from '../../../src/kv/key.ts';
+import { type LeaseTimers, NO_TIMERS } from '../../../src/kv/leases/lease-timers.ts';
 import { isSystemKey, unprefixed } from '../../../src/kv/system-records.ts';
 import { assert } from '../../../src/runtime/assert.ts';
 import type { DatabaseWrite, Entry } from '../../../src/storage/database/database.ts';
@@ -18,10 +19,11 @@ import {
   sealRecord,
   type StateIdentity,
   type StateMeta,
-  timerFields,
+  withTimers,
   writeMeta,
 } from '../../../src/storage/state/state-meta.ts';
 import type { StatePart } from '../../../src/storage/state/state-view.ts';
+import { withEncoded } from '../../../src/storage/state/timer-bytes.ts';
 import { longItemKey } from '../../../src/upgrade/legacy-store/long-items.ts';
 import { currentKey } from '../../../src/upgrade/legacy-store/records.ts';
 
@@ -39,6 +41,7 @@ interface Listed extends ImportedChange {
 
 /** Takes the items as of the oldest revision, and then each later change. */
 export class LegacyWriter {
+  timers: LeaseTimers = NO_TIMERS;
   readonly #layout: Required<LegacyLayout>;
   readonly #current = new Map<Key, Item>();
   readonly #changes: Listed[] = [];
@@ -56,6 +59,10 @@ export class LegacyWriter {
     this.#changes.push({ ...change, timeMs, before: this.#current.get(key) });
     if (item === undefined) this.#current.delete(key);
     else this.#current.set(key, item);
+  }
+
+  importTimers(bytes: Buffer): void {
+    this.timers = withEncoded(this.timers, bytes);
   }
 
   /** All records, in the order of their keys. `meta` has the timers of the leases, if any. */
@@ -138,7 +145,7 @@ export function* legacyRecordsOf(engine: Engine, layout?: LegacyLayout): Task<En
       }
       view.close();
       const { identity, meta } = parseMeta(entry[1]);
-      return writer.records(identity, { ...meta, ...timerFields(engine.timers) });
+      return writer.records(identity, withTimers(meta, writer.timers));
     }
   }
 }
