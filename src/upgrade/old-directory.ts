@@ -165,7 +165,7 @@ export class OldDirectory {
     const toAsk = voters.filter(({ id }) => id !== self);
     const ready = new Set([self]);
     this.#awaited = membership;
-    for (;;) {
+    while (this.#awaited === membership) {
       const replicas = voters.map(({ id }) => id).filter((id) => !ready.has(id));
       const missing = needed - (voters.length - replicas.length);
       if (missing <= 0) return;
@@ -180,8 +180,8 @@ export class OldDirectory {
         });
       }
       yield (done) => (this.#resume = done);
-      if (this.#awaited !== membership) return yield* this.#awaitQuorum(this.#awaited);
     }
+    yield* this.#awaitQuorum(this.#awaited);
   }
 
   /** Ends the task, by throwing, if the host has closed. The log skips a repeated `logged`. */
