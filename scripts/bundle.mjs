@@ -9,7 +9,7 @@
  *   dist/ui       the web UI and the course (bundle-ui.mjs)
  *
  * The `dependencies` of package.json stay out of these bundles: Node loads them from node_modules.
- * Only the CLI has a copy of one, `INLINED`.
+ * Only the CLI and `synod/server` have a copy of one function, from `INLINED`.
  */
 import { chmodSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';

@@ -91,7 +91,9 @@ test('its dependencies are in its node_modules, and not in its bundles', () => {
     .map((file) => readFileSync(path.join(unpacked, file), 'utf8'))
     .flatMap((text) => text.match(/(?<=^\/\/ ?(?:#region )?)[\w.]\S*\/\S+\.[cm]?[jt]s$/gm) ?? []);
   expect(sources).toContain('src/server/server.ts');
-  expect(sources.filter((name) => !name.startsWith('src/'))).toEqual([]);
+  // Both formats of `synod/server` have one function of an ES module, which Jest cannot require.
+  const copied = 'node_modules/@exodus/bytes/fallback/encoding.api.js';
+  expect(sources.filter((name) => !name.startsWith('src/'))).toEqual([copied, copied]);
 });
 
 // `npm pack` leaves out a peer dependency unless package.json names it.

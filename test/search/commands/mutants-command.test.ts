@@ -81,8 +81,8 @@ describe('npm run mutants', () => {
   });
 
   test('a surviving mutant is a failure', () => {
-    const { status, text } = run('--only', 'M79', '--seeds', '1', '--baseline', '0');
-    expect(text).toContain('0 of 1 killed as expected; M79 survived');
+    const { status, text } = run('--only', 'O109', '--seeds', '1', '--baseline', '0');
+    expect(text).toContain('0 of 1 killed as expected; O109 survived');
     expect(status).toBe(1);
   });
 
