@@ -90,7 +90,7 @@ export const ACCESS: readonly Mutant[] = [
       },
     ],
     plan: { ...CHANGING_RIGHTS, hasExpiringTokens: true },
-    hints: [3],
+    hints: [1],
   },
   {
     id: 'O891',

@@ -18,7 +18,7 @@ export const BACKUPS: readonly Mutant[] = [
         replace: 'confirm(probed && options.wallMs())',
       },
     ],
-    hints: [23],
+    hints: [14],
   },
   {
     ...COMMON,
@@ -132,7 +132,7 @@ export const BACKUPS: readonly Mutant[] = [
         replace: 'chainAfter(base.slot, (piece) => piece.bytes > 0)',
       },
     ],
-    hints: [26],
+    hints: [8],
   },
   {
     ...COMMON,

@@ -36,7 +36,7 @@ export const BALLOTS: readonly Mutant[] = [
         replace: MAY_ACCEPT.replace('isAtLeast(ballot, promised)', '!isAtLeast(promised, ballot)'),
       },
     ],
-    hints: [1],
+    hints: [7],
   },
   {
     id: 'M03a',
@@ -59,7 +59,7 @@ export const BALLOTS: readonly Mutant[] = [
       { file: 'paxos/ballot.ts', find: COMPARE, replace: 'return a.round - b.round;' },
       { file: 'paxos/ballot.ts', find: SAME, replace: 'return a.round === b.round;' },
     ],
-    hints: [1],
+    hints: [2],
   },
   {
     id: 'M04a',
@@ -82,7 +82,7 @@ export const BALLOTS: readonly Mutant[] = [
     title: 'ballots are compared only by their rounds',
     expected: ['I1', 'I3', 'I4', 'I5', 'I6', 'I7'],
     mutations: [{ file: 'paxos/ballot.ts', find: COMPARE, replace: 'return a.round - b.round;' }],
-    hints: [1],
+    hints: [2],
   },
   {
     id: 'M04c',

@@ -130,7 +130,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
         replace: 'yield { id, lease };',
       },
     ],
-    hints: [20],
+    hints: [78],
   },
   {
     id: 'O110',
@@ -144,7 +144,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
         replace: 'return ballot.round < 0 && context.ballot.round < 0;',
       },
     ],
-    hints: [8],
+    hints: [7],
   },
   {
     id: 'O111',
@@ -158,7 +158,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
         replace: 'lockOf(view, fence.name) === undefined',
       },
     ],
-    hints: [3],
+    hints: [1],
   },
   {
     id: 'O112',
@@ -187,7 +187,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [170],
+    hints: [544],
   },
   {
     id: 'O115',
@@ -206,7 +206,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
         replace: 'this.#nextMs = NEVER * (left ?? 1);',
       },
     ],
-    hints: [3],
+    hints: [8],
   },
   {
     id: 'O116',

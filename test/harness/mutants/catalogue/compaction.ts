@@ -44,7 +44,7 @@ export const COMPACTION: readonly Mutant[] = [
       },
       ...FLOOR_ASSERTIONS,
     ],
-    hints: [30],
+    hints: [27],
   },
   {
     id: 'M73a',
@@ -78,7 +78,7 @@ export const COMPACTION: readonly Mutant[] = [
         replace: '    this.#next = floor;\n    this.#sweeper.sweep(floor);\n',
       },
     ],
-    hints: [60],
+    hints: [77],
   },
   {
     id: 'O61',
@@ -186,24 +186,23 @@ export const COMPACTION: readonly Mutant[] = [
   {
     id: 'O68',
     priority: 'P0',
-    title: 'the first chunk of a snapshot is left out, and the records are not counted',
+    title: 'entries of a snapshot are left out, and the checksum of the state is not compared',
     expected: ['I13', 'I18', 'L5'],
     mutations: [
       {
-        file: 'storage/state/snapshot-staging.ts',
-        find: 'chunk.index !== chunks || !isNextChunk(before, chunk)',
-        replace: 'false',
+        file: 'storage/engine/staged-engine.ts',
+        find: 'if (engine.contentSum !== meta.contentSum) return done(undefined, false);',
+        replace: '',
       },
       {
-        file: 'host/snapshots/snapshot-sender.ts',
-        find: 'const after = position.index === 0 ? undefined : position.after;',
+        file: 'storage/engine/staged-engine.ts',
+        find: 'entries.forEach((entry) => importChecked(engine, entry))',
         replace:
-          'const k1 = Buffer.from([0x69, 0x6b, 0x31, 0x00, 0x01, 0xff]);\n' +
-          '    const after = position.index === 0 ? k1 : position.after;',
+          'entries.filter((_, at) => at % 3 !== 2).forEach((entry) => importChecked(engine, entry))',
       },
     ],
     plan: SHORT_LOGS,
-    hints: [2],
+    hints: [3],
   },
   {
     id: 'O69',

@@ -16,7 +16,7 @@ export const CONSENSUS: readonly Mutant[] = [
         replace: 'sendAfter(context, core.acceptor.promisedWrite, to, answer);',
       },
     ],
-    hints: [21],
+    hints: [16],
   },
   {
     id: 'O02',
@@ -60,7 +60,7 @@ export const CONSENSUS: readonly Mutant[] = [
     chosenUpTo: core.learner.chosenUpTo,`,
       },
     ],
-    hints: [2],
+    hints: [1],
   },
   {
     id: 'O05',
@@ -93,7 +93,7 @@ export const CONSENSUS: readonly Mutant[] = [
       },
     ],
     plan: OVERLAPPING_READS,
-    hints: [28],
+    hints: [84],
   },
   {
     id: 'O07',
@@ -172,7 +172,7 @@ export const CONSENSUS: readonly Mutant[] = [
           '  if (own !== undefined && own.ballot.round === proposal.ballot.round && own.ballot.leader === proposal.ballot.leader) {',
       },
     ],
-    hints: [3],
+    hints: [65],
   },
   {
     id: 'O12',
@@ -186,7 +186,7 @@ export const CONSENSUS: readonly Mutant[] = [
         replace: 'inherited.get(role.nextSlot - 1)?.command ?? noop(context, ballot)',
       },
     ],
-    hints: [21],
+    hints: [7],
   },
   {
     id: 'O129',

@@ -22,7 +22,7 @@ export const DISK_AND_PROCESS: readonly Mutant[] = [
       },
     ],
     plan: { ...CALM, diskErrorEveryMs: 100 },
-    hints: [3],
+    hints: [1],
   },
   {
     id: 'M99b',
@@ -46,7 +46,7 @@ ${APPENDED}
     put();`,
       },
     ],
-    hints: [340],
+    hints: [147],
   },
   {
     id: 'M100',
@@ -60,7 +60,7 @@ ${APPENDED}
         replace: 'return false;',
       },
     ],
-    hints: [7],
+    hints: [139],
   },
   {
     id: 'M103b',

@@ -60,6 +60,6 @@ export const DISKS: readonly Mutant[] = [
         replace: 'const isLost = error instanceof DamagedStateError && this.#isEnded;',
       },
     ],
-    hints: [56],
+    hints: [13],
   },
 ];

@@ -20,7 +20,7 @@ export const DURABILITY: readonly Mutant[] = [
         replace: 'highestRound: 0,',
       },
     ],
-    hints: [4],
+    hints: [23],
   },
   {
     id: 'M12',
@@ -62,7 +62,7 @@ export const DURABILITY: readonly Mutant[] = [
         replace: '.write(writes, { sync: false }',
       },
     ],
-    hints: [9],
+    hints: [2],
   },
   {
     id: 'M18',

@@ -31,7 +31,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
       },
     ],
     plan: NESTED_TRANSACTIONS,
-    hints: [3],
+    hints: [5],
   },
   {
     id: 'O151',

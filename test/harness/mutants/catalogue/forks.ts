@@ -32,7 +32,7 @@ export const FORKS: readonly Mutant[] = [
           'return [...this.#rivals.keys()].every((id) => (this.#heard.get(id)?.lineage?.slot ?? 0) < (this.#lineage?.slot ?? 0));',
       },
     ],
-    hints: [2],
+    hints: [1],
   },
   {
     ...COMMON,
@@ -88,7 +88,7 @@ export const FORKS: readonly Mutant[] = [
         replace: 'return { ...NO_KNOWN_WRITES, history: undefined };',
       },
     ],
-    hints: [1],
+    hints: [5],
   },
   {
     ...COMMON,

@@ -75,7 +75,7 @@ export const HELD_LEASES: readonly Mutant[] = [
     expected: ['I17'],
     mutations: [{ file: 'paxos/member-leases/holding.ts', find: ' && !held.hasStop', replace: '' }],
     plan: STOPS,
-    hints: [15],
+    hints: [1],
   },
   {
     id: 'O865',
@@ -105,7 +105,7 @@ export const HELD_LEASES: readonly Mutant[] = [
       },
     ],
     plan: PARTITIONS,
-    hints: [6],
+    hints: [21],
   },
   {
     id: 'O867',
@@ -114,7 +114,7 @@ export const HELD_LEASES: readonly Mutant[] = [
     expected: ['I17'],
     mutations: [{ file: 'paxos/core.ts', find: '      voidMemberLease(context);\n', replace: '' }],
     plan: { ...HOLDERS, standstillEveryMs: 500 },
-    hints: [1],
+    hints: [8],
   },
   {
     id: 'O868',

@@ -60,7 +60,7 @@ export const IDENTITY: readonly Mutant[] = [
       },
     ],
     plan: CHANGING_MEMBERS,
-    hints: [3],
+    hints: [4],
   },
   {
     id: 'O132',
@@ -74,7 +74,7 @@ export const IDENTITY: readonly Mutant[] = [
         replace: 'if (command === undefined || writes.size === 0) return;',
       },
     ],
-    hints: [1],
+    hints: [2],
   },
   {
     id: 'O133a',
@@ -89,7 +89,7 @@ export const IDENTITY: readonly Mutant[] = [
       },
     ],
     plan: { ...CALM, oldShare: 0.7, upgradeEveryMs: 100, awayMs: 5 },
-    hints: [3],
+    hints: [6],
   },
   {
     id: 'O133b',

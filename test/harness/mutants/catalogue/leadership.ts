@@ -100,7 +100,7 @@ export const LEADERSHIP: readonly Mutant[] = [
         replace: '  return false;',
       },
     ],
-    hints: [37],
+    hints: [57],
   },
   {
     id: 'M45b',

@@ -23,7 +23,7 @@ export const QUORUMS: readonly Mutant[] = [
   entry.chosen = counter.count >= core.membership.quorums.phase2;`,
       },
     ],
-    hints: [21],
+    hints: [1],
   },
   {
     id: 'M08b',
@@ -107,7 +107,7 @@ export const QUORUMS: readonly Mutant[] = [
         replace: 'Math.max(1, Math.floor(voters / 2))',
       },
     ],
-    hints: [1],
+    hints: [3],
   },
   {
     id: 'M23b',
@@ -137,7 +137,7 @@ export const QUORUMS: readonly Mutant[] = [
       },
       { file: 'paxos/lost-votes/suspect.ts', find: '  core.isSuspect = true;\n', replace: '' },
     ],
-    hints: [7],
+    hints: [139],
   },
   {
     id: 'M26b',

@@ -27,7 +27,7 @@ export const QUOTAS: readonly Mutant[] = [
     expected: ['I32'],
     mutations: [{ file: APPLY, find: ' && actual > quota[unit]', replace: '' }],
     plan: TIGHT_QUOTAS,
-    hints: [3],
+    hints: [4],
   },
   {
     id: 'O882',

@@ -49,7 +49,7 @@ export const READS: readonly Mutant[] = [
     mutations: [
       { file: 'paxos/reads/read-index.ts', find: '  core.nextNonce += 1;\n', replace: '' },
     ],
-    hints: [2],
+    hints: [10],
   },
   {
     id: 'M51b',
@@ -120,7 +120,7 @@ export const READS: readonly Mutant[] = [
         replace: '',
       },
     ],
-    hints: [3],
+    hints: [1],
   },
   {
     id: 'M54b',

@@ -212,7 +212,7 @@ export const REPLICA: readonly Mutant[] = [
         replace: 'if (self < this.#founder || this.#refusal !== undefined) return;',
       },
     ],
-    hints: [47],
+    hints: [11],
   },
   {
     id: 'O93',
@@ -235,7 +235,7 @@ export const REPLICA: readonly Mutant[] = [
       pauseEveryMs: 200,
       pauseMs: 500,
     },
-    hints: [6],
+    hints: [2],
   },
   {
     id: 'O94',
@@ -269,7 +269,7 @@ export const REPLICA: readonly Mutant[] = [
         replace: "named !== ''",
       },
     ],
-    hints: [7],
+    hints: [1],
   },
   {
     id: 'O97',

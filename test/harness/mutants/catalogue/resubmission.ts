@@ -90,7 +90,7 @@ export const RESUBMISSION: readonly Mutant[] = [
       },
     ],
     like: 72,
-    hints: [13],
+    hints: [1],
   },
   {
     id: 'O209',
@@ -119,7 +119,7 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: "    writes.settle(request, { type: 'notApplied', reason: 'noLeader' });",
       },
     ],
-    hints: [20],
+    hints: [10],
   },
   {
     id: 'O211',
@@ -133,6 +133,6 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: 'return false;',
       },
     ],
-    hints: [13],
+    hints: [3],
   },
 ];

@@ -63,7 +63,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
       },
     ],
     plan: THREE,
-    hints: [5],
+    hints: [34],
   },
   {
     id: 'O764',
@@ -78,7 +78,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
       },
     ],
     plan: THREE,
-    hints: [27],
+    hints: [5],
   },
   {
     id: 'O765',
@@ -134,7 +134,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
       { file: 'paxos/reads/quorum-reads.ts', find: ' || open.nonce !== nonce', replace: '' },
     ],
     plan: DISTANT_FIVE,
-    hints: [17],
+    hints: [7],
   },
   {
     id: 'O852',
@@ -149,7 +149,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
       },
     ],
     plan: { ...DISTANT_FIVE, transferEveryMs: 100 },
-    hints: [2],
+    hints: [8],
   },
   {
     id: 'O853',
@@ -176,6 +176,6 @@ export const SHARED_VOTES: readonly Mutant[] = [
       { file: 'paxos/shared-votes/tally.ts', find: '.add(ballot.leader)', replace: '' },
     ],
     plan: DISTANT_FIVE,
-    hints: [2],
+    hints: [4],
   },
 ];

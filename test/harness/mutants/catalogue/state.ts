@@ -16,7 +16,7 @@ export const STATE: readonly Mutant[] = [
   if (isIdle) acceptor.promised = { round: 0, leader: 0 };`,
       },
     ],
-    hints: [2],
+    hints: [10],
   },
   {
     id: 'M75a',

@@ -55,7 +55,7 @@ export const SWARM: readonly Mutant[] = [
       },
     ],
     plan: { features: ['priorities'], replicas: 5, quorums: { phase1: 4, phase2: 2 } },
-    hints: [12],
+    hints: [19],
   },
   {
     id: 'O945',
@@ -85,7 +85,7 @@ export const SWARM: readonly Mutant[] = [
       },
     ],
     plan: { features: ['nonVoters', 'forks'], replicas: 3 },
-    hints: [14],
+    hints: [1],
   },
   {
     id: 'O947',

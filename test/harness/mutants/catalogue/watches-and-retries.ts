@@ -15,7 +15,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
           'if (known !== undefined && context.revision < 0) return { writes: [], answer: known };',
       },
     ],
-    hints: [6],
+    hints: [1],
   },
   {
     id: 'M65a',
@@ -114,7 +114,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
         replace: 'const item = this.#stored(key);',
       },
     ],
-    hints: [4],
+    hints: [21],
   },
   {
     id: 'O108',
@@ -128,6 +128,6 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
         replace: 'const base = before === undefined ? 0 : (numberIn(before.value) ?? 0);',
       },
     ],
-    hints: [4],
+    hints: [1],
   },
 ];
