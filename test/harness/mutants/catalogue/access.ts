@@ -191,7 +191,7 @@ export const ACCESS: readonly Mutant[] = [
       { file: 'storage/engine/engine.ts', find: 'wallMs, change.authorship)', replace: 'wallMs)' },
     ],
     plan: { tokensEveryMs: 200, queryEveryMs: 10 },
-    hints: [30],
+    hints: [130],
   },
   {
     id: 'O956',

@@ -200,6 +200,6 @@ export const CONSENSUS: readonly Mutant[] = [
         replace: 'acceptor.openBytes < Infinity ||',
       },
     ],
-    hints: [15],
+    hints: [49],
   },
 ];

@@ -192,7 +192,7 @@ export const ENGINE: readonly Mutant[] = [
       history: ALL_HISTORY,
       engine: { ...BUSY.engine, checkpointBytes: UNBOUNDED },
     },
-    hints: [10],
+    hints: [92],
   },
   {
     id: 'O305',

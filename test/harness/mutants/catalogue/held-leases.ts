@@ -46,7 +46,7 @@ export const HELD_LEASES: readonly Mutant[] = [
       { file: 'paxos/member-leases/granting.ts', find: 'nowMs + readLeaseMs', replace: '0' },
     ],
     plan: PARTITIONS,
-    hints: [12],
+    hints: [46],
   },
   {
     id: 'O863',
