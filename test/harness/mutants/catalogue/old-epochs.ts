@@ -11,17 +11,17 @@ export const OLD_EPOCHS: readonly Mutant[] = [
   {
     id: 'O960',
     priority: 'P0',
-    title: 'a replica serves local reads in an old epoch',
+    title: 'a replica takes requests in an old epoch',
     expected: ['I33'],
     mutations: [
       {
         file: 'replica/replica.ts',
         find: "    if (this.isInOldEpoch) return 'notReady';\n",
-        replace: "    if (this.isInOldEpoch) return 'noLeader';\n",
+        replace: '',
       },
     ],
     plan: LEGACY,
-    hints: [3],
+    hints: [66],
   },
   {
     id: 'O961a',
