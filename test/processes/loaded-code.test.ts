@@ -19,7 +19,7 @@ async function loadedBy(synod: SynodCommand, ...words: readonly string[]) {
   const ended = await synod.run(words, { env: { NODE_OPTIONS: `--require ${hook}` } });
   expect(ended).toMatchObject({ status: 0, stderr: '' });
   const files = readFileSync(list, 'utf8').split('\n');
-  const packages = files.flatMap((file) => /node_modules\/([^/]+)/.exec(file)?.[1] ?? []);
+  const packages = files.flatMap((file) => /node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(file)?.[1] ?? []);
   const own = files.filter((file) => file.startsWith(path.resolve('dist')));
   const ownBytes = own.reduce((sum, file) => sum + statSync(file).size, 0);
   return { packages: [...new Set(packages)].toSorted(), ownFiles: own.length, ownBytes };
@@ -42,6 +42,6 @@ test('`synod put` and `synod get` load a few files, and the parser of the comman
 test('`synod serve --check` loads neither the server nor its packages', async () => {
   const synod = new SynodCommand([], { SYNOD_ENDPOINTS: undefined });
   const loaded = await loadedBy(synod, 'serve', '--config', 'config/replica-1.json', '--check');
-  expect(loaded.packages).toEqual(['commander', 'jsonc-parser', 'zod']);
+  expect(loaded.packages).toEqual(['@exodus/bytes', 'commander', 'jsonc-parser', 'zod']);
   expect(loaded.ownBytes).toBeLessThan(450_000);
 });
