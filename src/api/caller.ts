@@ -116,7 +116,7 @@ export class Caller {
 
   /** Whether the caller's JWT is neither accepted nor refused yet. */
   get isUnchecked(): boolean {
-    return this.#jwt?.verdict.type === 'unchecked';
+    return this.#jwt?.judge().type === 'unchecked';
   }
 
   /** Whether the caller sent a token, valid or not, or a certificate with a name. */
@@ -200,7 +200,7 @@ export class Caller {
   /** Like `denial`, after a check that is not the one of `admit`. */
   denialOf(right: Right): Denial {
     if (this.isUnchecked) return { type: 'jwtUnchecked' };
-    if (this.#jwt?.verdict.type === 'expired')
+    if (this.#jwt?.judge().type === 'expired')
       return { type: 'expiredToken', why: notice('jwt_expired') };
     const { expiredToken } = this;
     if (expiredToken !== undefined)
@@ -365,7 +365,7 @@ export class Caller {
   }
 
   get #whyJwtFails(): string | undefined {
-    const verdict = this.#jwt?.verdict;
+    const verdict = this.#jwt?.judge();
     if (verdict?.type !== 'accepted') return verdict?.why;
     if (this.sentToken !== undefined) return undefined;
     const what = this.expiredToken === undefined ? 'does not exist' : 'has expired';
@@ -389,7 +389,7 @@ export class Caller {
     const name = (this.token ?? this.sentToken ?? this.expiredToken)?.name;
     const token = name === undefined ? undefined : auditedName(name);
     const { address: client, requestId, trace } = this;
-    const subject = this.#token?.subject ?? this.#jwt?.verdict.subject;
+    const subject = this.#token?.subject ?? this.#jwt?.judge().subject;
     return { requestId, traceId: trace?.id, client, token, subject, operation, names, ...result };
   }
 }

@@ -3,9 +3,14 @@ import { z } from 'zod';
 import { isTokenName } from '../kv/access/rules.ts';
 import { isObject } from '../runtime/json-object.ts';
 
-/** The values that claims must have. An object names some of the claims inside a claim. */
+type Exact = string | number | boolean;
+
+/**
+ * The values that claims must have. An object names some of the claims inside a claim, and a list
+ * some of its members. A single value never matches a member, so a rule says when it means one.
+ */
 export interface WantedClaims {
-  readonly [name: string]: string | number | boolean | WantedClaims;
+  readonly [name: string]: Exact | Exact[] | WantedClaims;
 }
 
 const MAX_ISSUERS = 16;
@@ -29,7 +34,7 @@ const ruleSchema = z
       .transform((value, context) => {
         if (isWantedClaims(value)) return value;
         const message =
-          'must name at least one claim, each with a string, a number, a boolean or such an object';
+          'must name at least one claim, each with a string, a number, a boolean, a list of those, or such an object';
         context.addIssue({ code: 'custom', message });
         return z.NEVER;
       })
@@ -84,9 +89,13 @@ export type IssuerSettings = Readonly<z.output<typeof issuerSchema>>;
 
 function isWantedClaims(value: unknown): value is WantedClaims {
   const values = isObject(value) ? Object.values(value) : [];
-  return (
-    values.length > 0 && values.every((one) => EXACT_TYPES.has(typeof one) || isWantedClaims(one))
-  );
+  return values.length > 0 && values.every((one) => isExactOrList(one) || isWantedClaims(one));
+}
+
+/** An empty list would match every claim. */
+function isExactOrList(value: unknown): boolean {
+  const members = [value].flat();
+  return members.length > 0 && members.every((member) => EXACT_TYPES.has(typeof member));
 }
 
 function isKeysUrl(given: string): boolean {

@@ -19,8 +19,10 @@ interface PortTls {
   readonly allowPlainText?: boolean;
 }
 
+type JwtValue = string | number | boolean;
+
 interface JwtClaims {
-  readonly [name: string]: string | number | boolean | JwtClaims;
+  readonly [name: string]: JwtValue | readonly JwtValue[] | JwtClaims;
 }
 
 interface JwtIssuer {

@@ -28,7 +28,7 @@ test.for<readonly [string, object]>([
   ['ends with a space', { issuer: 'https://issuer.example ' }],
   ['needs a subject or claims', { rules: [{ token: 'web' }] }],
   ['unknown setting', { rules: [{ subject: 's', claim: { ref: 'main' }, token: 'web' }] }],
-  ...[{}, { a: {} }, { a: ['b'] }, { a: null }, 'a'].map(
+  ...[{}, { a: {} }, { a: [] }, { a: [['b']] }, { a: [{ b: 1 }] }, ['a'], { a: null }, 'a'].map(
     (claims) => ['at least one claim', { rules: [{ claims, token: 'web' }] }] as const,
   ),
 ])('an issuer is refused with "%s"', ([why, changed]) => {
@@ -44,7 +44,7 @@ test('an issuer is listed once', () => {
 test('paths are relative to the file if it says so, and no claim is taken for one', () => {
   const folder = makeFolder();
   const file = path.join(folder, 'config.json');
-  const rules = [{ claims: { workflowFile: 'ci.yml' }, token: 'web' }];
+  const rules = [{ claims: { workflowFile: 'ci.yml', groups: ['ops'] }, token: 'web' }];
   const jwt = { issuers: [{ ...ISSUER, rules }] };
   writeFileSync(file, JSON.stringify({ ...BASE, relativePaths: 'file', jwt }));
   const argv = ['--config', file];

@@ -102,7 +102,7 @@ export class AccessControl {
 
   /** The valid token that a JWT stands for now, with its subject. Never the admin's or a user. */
   tokenOf(jwt: SentJwt): KnownToken | undefined {
-    const { verdict } = jwt;
+    const verdict = jwt.judge();
     const stored = this.#unlessExpired(this.#namedIn(verdict));
     if (stored === undefined || verdict.type !== 'accepted') return undefined;
     const known = this.#ofJwts.get(jwt);
@@ -113,8 +113,8 @@ export class AccessControl {
   }
 
   /** The token that a JWT would stand for, if that token has expired. */
-  expiredTokenOf({ verdict }: SentJwt): KnownToken | undefined {
-    const token = this.#namedIn(verdict);
+  expiredTokenOf(jwt: SentJwt): KnownToken | undefined {
+    const token = this.#namedIn(jwt.judge());
     return token && hasExpired(token, this.#known.timeMs) ? token : undefined;
   }
 

@@ -23,6 +23,9 @@ type Fields = Readonly<Record<string, unknown>>;
 /** How far the issuer's clock may be ahead, for `nbf` and `iat`. `exp` has no tolerance. */
 const CLOCK_TOLERANCE_MS = 60_000;
 const QUOTED_CHARS = 200;
+/** Real JWTs have a few levels. Some thousands would overflow the stack of whatever walks them. */
+const MAX_LEVELS = 32;
+const TRUST_DOMAIN = /^spiffe:\/\/[^/]+/;
 /** 3.11: a JWT of another type, such as `logout+jwt`, was not issued for signing in. */
 const TYPES = /^(?:application\/)?(?:jwt|jose|at\+jwt)$/i;
 
@@ -30,8 +33,10 @@ const TYPES = /^(?:application\/)?(?:jwt|jose|at\+jwt)$/i;
 export function readClaims(jwt: string): Claims | string {
   const parts = decode(jwt);
   if (parts === undefined) return 'its header or its claims are not a JSON object in UTF-8';
+  if (parts.some((part) => isDeeperThan(MAX_LEVELS, part)))
+    return `it is nested deeper than ${MAX_LEVELS} levels`;
   const [{ alg, crit, kid, typ = 'JWT' }, all] = parts;
-  const { aud, exp, iat = 0, iss, nbf = 0, sub } = all;
+  const { aud, exp, iat = 0, nbf = 0, sub, iss = trustDomainOf(sub) } = all;
   if (!isAlgorithm(alg)) return `the algorithm ${quoted(alg)} is not allowed`;
   if (typeof typ !== 'string' || !TYPES.test(typ)) return `the type ${quoted(typ)} is not allowed`;
   if (crit !== undefined) return 'its header has "crit"';
@@ -63,10 +68,12 @@ export function whyNoRule({ rules }: IssuerSettings, all: Fields): string {
   const { sub: subject } = all;
   const at = rules.findIndex((rule) => (rule.subject ?? subject) === subject);
   const wanted = Object.entries(rules[at]?.claims ?? {});
-  const [name] = wanted.find(([one, value]) => !has(all, { [one]: value })) ?? [];
+  const [name, value] = wanted.find((claim) => !has(all, Object.fromEntries([claim]))) ?? [];
   if (name === undefined) return 'no rule matches';
   const found = Object.hasOwn(all, name) ? JSON.stringify(all[name]) : 'missing';
-  return `no rule matches; for rule ${at + 1}, the claim ${quoted(name)} is ${found.slice(0, QUOTED_CHARS)}`;
+  const isMember = Array.isArray(all[name]) && all[name].includes(value);
+  const advice = isMember ? `: to match a member, write ${JSON.stringify([value])}` : '';
+  return `no rule matches; for rule ${at + 1}, the claim ${quoted(name)} is ${found.slice(0, QUOTED_CHARS)}${advice}`;
 }
 
 /** A value from a JWT, made safe for the log. Anybody may have written it. */
@@ -82,10 +89,23 @@ function decode(jwt: string): readonly [Fields, Fields] | undefined {
   }
 }
 
+function isDeeperThan(levels: number, value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  return levels === 0 || Object.values(value).some((part) => isDeeperThan(levels - 1, part));
+}
+
+/** SPIFFE's JWTs need no `iss`: the trust domain in the subject says whose keys count. */
+function trustDomainOf(subject: unknown): string | undefined {
+  return typeof subject === 'string' ? TRUST_DOMAIN.exec(subject)?.[0] : undefined;
+}
+
 function has(claims: unknown, wanted: WantedClaims): boolean {
   return Object.entries(wanted).every(([name, value]) => {
     if (!isObject(claims) || !Object.hasOwn(claims, name)) return false;
-    return typeof value === 'object' ? has(claims[name], value) : claims[name] === value;
+    const claim = claims[name];
+    // Some issuers send a list of one member as that member.
+    if (Array.isArray(value)) return value.every((member) => [claim].flat().includes(member));
+    return typeof value === 'object' ? has(claim, value) : claim === value;
   });
 }
 

@@ -56,7 +56,7 @@ export class IssuerKeys {
   /** The keys that may have signed a JWT. */
   candidatesFor({ algorithm, keyId }: Claims): readonly PublicKey[] {
     const fitsId = ({ id }: PublicKey): boolean => (id ?? keyId) === (keyId ?? id);
-    return this.#keys.filter((key) => key.algorithm === algorithm && fitsId(key));
+    return this.#keys.filter((key) => key.algorithms.includes(algorithm) && fitsId(key));
   }
 
   /** Asks for a load. Calls `done` after it if it is running and likely to succeed, else now. */
@@ -97,5 +97,5 @@ export class IssuerKeys {
 }
 
 function fingerprintOf(keys: readonly PublicKey[]): string {
-  return JSON.stringify(keys.map(({ algorithm, id, text }) => [id, algorithm, text]));
+  return JSON.stringify(keys.map(({ algorithms, id, text }) => [id, algorithms, text]));
 }

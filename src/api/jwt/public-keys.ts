@@ -5,14 +5,14 @@ import { isObject } from '../../runtime/json-object.ts';
 export interface PublicKey {
   /** `undefined` for a key that may have signed a JWT with any key id, such as one from PEM. */
   readonly id: string | undefined;
-  /** RFC 8725 3.1: each key has exactly one algorithm, so a JWT cannot choose a weaker one. */
-  readonly algorithm: string;
+  /** The one that the key names, or else those of its kind, so a JWT cannot choose a weak one. */
+  readonly algorithms: readonly string[];
   readonly object: KeyObject;
   /** The key in DER and base64, by which it is recognized after the keys are loaded again. */
   readonly text: string;
 }
 
-/** For each kind of key. The first is for a key that names none. */
+/** For each kind of key. */
 const ALGORITHMS: Readonly<Record<string, readonly string[]>> = {
   rsa: ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512'],
   prime256v1: ['ES256'],
@@ -21,6 +21,8 @@ const ALGORITHMS: Readonly<Record<string, readonly string[]>> = {
   ed25519: ['EdDSA', 'Ed25519'],
 };
 const ALL_ALGORITHMS: ReadonlySet<unknown> = new Set(Object.values(ALGORITHMS).flat());
+/** A SPIFFE bundle marks its keys for JWTs in its own way, and also has those of its CA. */
+const SIGNING_USES: ReadonlySet<unknown> = new Set(['sig', 'jwt-svid']);
 const MIN_RSA_BITS = 2048;
 const MAX_KEYS = 100;
 const PEM = /-----BEGIN (?:RSA )?PUBLIC KEY-----[^-]+-----END (?:RSA )?PUBLIC KEY-----/g;
@@ -48,20 +50,21 @@ function jwksIn(text: string): readonly unknown[] | undefined {
 
 function keyOf(entry: unknown): PublicKey | undefined {
   const { alg, d, key_ops: uses = ['verify'], kid, use = 'sig' } = isObject(entry) ? entry : {};
-  const isForSignatures = use === 'sig' && Array.isArray(uses) && uses.includes('verify');
+  const isForSignatures = SIGNING_USES.has(use) && Array.isArray(uses) && uses.includes('verify');
   const object = isForSignatures && d === undefined ? importKey(entry) : undefined;
   if (object === undefined) return undefined;
   const { modulusLength = MIN_RSA_BITS, namedCurve } = object.asymmetricKeyDetails ?? {};
   const allowed = ALGORITHMS[namedCurve ?? object.asymmetricKeyType ?? ''] ?? [];
-  const algorithm = allowed.find((name) => name === (alg ?? name));
-  if (algorithm === undefined || modulusLength < MIN_RSA_BITS) return undefined;
+  const algorithms = allowed.filter((name) => name === (alg ?? name));
+  if (algorithms.length === 0 || modulusLength < MIN_RSA_BITS) return undefined;
   const text = object.export({ type: 'spki', format: 'der' }).toString('base64');
-  return { id: typeof kid === 'string' ? kid : undefined, algorithm, object, text };
+  return { id: typeof kid === 'string' ? kid : undefined, algorithms, object, text };
 }
 
 function importKey(entry: unknown): KeyObject | undefined {
   try {
-    return createPublicKey(isObject(entry) ? { key: entry, format: 'jwk' } : String(entry));
+    if (isObject(entry)) return createPublicKey({ key: entry, format: 'jwk' });
+    return typeof entry === 'string' ? createPublicKey(entry) : undefined;
   } catch {
     return undefined;
   }

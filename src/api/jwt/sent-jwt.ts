@@ -12,8 +12,11 @@ export type JwtVerdict =
 
 /** A JWT that a caller has sent. It outlives its place in the cache, as a stream needs it to. */
 export interface SentJwt {
-  /** By the current time, settings and keys. Cheap enough for every check of a right. */
-  readonly verdict: JwtVerdict;
+  /**
+   * Judges by the current time, settings and keys, cheaply enough for every check of a right. It
+   * changes state: if it accepts the JWT, `Jwts.review` will report when that JWT expires.
+   */
+  judge(): JwtVerdict;
   /** Calls `done` once, perhaps synchronously. Under load, the JWT may still be unchecked. */
   check(address: string, done: () => void): void;
 }
@@ -30,11 +33,11 @@ export interface Jwts {
  * request. If it lost its rights earlier, a watch or a list would leave keys out and go on.
  */
 export function heldJwt(jwt: SentJwt, reviews: () => number): SentJwt {
-  let [verdict, review] = [jwt.verdict, reviews()];
+  let [verdict, review] = [jwt.judge(), reviews()];
   return {
-    get verdict() {
+    judge() {
       if (verdict.type !== 'accepted' || review !== reviews())
-        [verdict, review] = [jwt.verdict, reviews()];
+        [verdict, review] = [jwt.judge(), reviews()];
       return verdict;
     },
     check: (address, done) => jwt.check(address, done),

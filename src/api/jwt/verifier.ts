@@ -46,10 +46,7 @@ export const CACHE_BYTES = 4_194_304;
 const MIN_ENTRY_BYTES = 1024;
 /** Three parts in base64url, of which the first begins with `{`. */
 const FORM = /^e[wy][\w-]+\.[\w-]+\.[\w-]*$/;
-const QUOTED: SentJwt = {
-  verdict: refused('it is in quotes: save it without them, as "jq -r" does'),
-  check: (_address, done) => done(),
-};
+const QUOTED = malformed('it is in quotes: save it without them, as "jq -r" does');
 const NO_KEY_YET: JwtVerdict = { type: 'unchecked', why: 'its key is not loaded yet' };
 const NO_TURN_YET: JwtVerdict = { type: 'unchecked', why: 'too many signatures are waiting' };
 
@@ -110,13 +107,12 @@ export class JwtVerifier implements Jwts {
   }
 
   #keep(entry: Entry): void {
-    (entry.verdict.type === 'accepted' ? this.#accepted : this.#others).add(entry);
+    (entry.judge().type === 'accepted' ? this.#accepted : this.#others).add(entry);
   }
 
   #entryOf(hash: string, text: string): Entry {
     const claims = readClaims(text);
-    if (typeof claims === 'string')
-      return { hash, text, verdict: refused(claims), check: (_address, done) => done() };
+    if (typeof claims === 'string') return { hash, text, ...malformed(claims) };
     const seenAtMs = this.#options.clock.nowMs();
     const evidence = {
       claims,
@@ -125,19 +121,16 @@ export class JwtVerifier implements Jwts {
       tried: new Set<string>(),
       known: undefined,
     };
-    const verdictNow = (): JwtVerdict => this.#verdictOf(evidence);
     const entry: Entry = {
       hash,
       text,
-      get verdict() {
-        return verdictNow();
-      },
+      judge: () => this.#judge(evidence),
       check: (address, done) => {
         const work = (): Promise<void> => this.#verify(entry, evidence);
         const inTurn = (): void =>
-          entry.verdict === NO_TURN_YET ? this.#queue.add(address, { work, done }) : done();
+          entry.judge() === NO_TURN_YET ? this.#queue.add(address, { work, done }) : done();
         const issuer = this.#issuers.get(claims.issuer);
-        if (issuer !== undefined && entry.verdict === NO_KEY_YET) issuer.want(inTurn);
+        if (issuer !== undefined && entry.judge() === NO_KEY_YET) issuer.want(inTurn);
         else inTurn();
       },
     };
@@ -145,21 +138,30 @@ export class JwtVerifier implements Jwts {
   }
 
   /** The expiry comes first, because callers are told of it: so it says nothing of the issuers. */
-  #verdictOf(evidence: Evidence): JwtVerdict {
+  #judge(evidence: Evidence): JwtVerdict {
     const { fromMs, untilMs } = evidence.claims;
     const wallMs = this.#options.wallMs();
     if (wallMs >= untilMs) return { type: 'expired', why: 'it has expired' };
     if (wallMs < fromMs) return refused('it is not valid yet: compare the clocks');
     const { known } = evidence;
-    const verdict = known?.changes === this.#changes ? known.verdict : this.#judge(evidence);
-    if (verdict !== known?.verdict && verdict.type !== 'unchecked')
-      evidence.known = { changes: this.#changes, verdict };
-    if (verdict.type === 'accepted') this.#nextExpiryMs = Math.min(this.#nextExpiryMs, untilMs);
+    const verdict = known?.changes === this.#changes ? known.verdict : this.#renew(evidence);
+    if (verdict.type === 'accepted') this.#awaitExpiry(untilMs);
     return verdict;
   }
 
+  #renew(evidence: Evidence): JwtVerdict {
+    const verdict = this.#verdictOf(evidence);
+    if (verdict.type !== 'unchecked') evidence.known = { changes: this.#changes, verdict };
+    return verdict;
+  }
+
+  /** Makes `review` return true from this time on, so that the JWT's streams are ended. */
+  #awaitExpiry(untilMs: number): void {
+    this.#nextExpiryMs = Math.min(this.#nextExpiryMs, untilMs);
+  }
+
   /** The rules come after the signature, or the time of a refusal would show a forger the rules. */
-  #judge({ claims, seenAtMs, signed, tried }: Evidence): JwtVerdict {
+  #verdictOf({ claims, seenAtMs, signed, tried }: Evidence): JwtVerdict {
     const { algorithm, audiences, keyId, subject } = claims;
     const issuer = this.#issuers.get(claims.issuer);
     if (issuer === undefined) return refused(`the issuer ${quoted(claims.issuer)} is not trusted`);
@@ -181,10 +183,10 @@ export class JwtVerifier implements Jwts {
   }
 
   async #verify(entry: Entry, evidence: Evidence): Promise<void> {
-    if (entry.verdict !== NO_TURN_YET) return;
+    if (entry.judge() !== NO_TURN_YET) return;
     const { claims } = evidence;
     for (const key of this.#issuers.get(claims.issuer)?.candidatesFor(claims) ?? []) {
-      if (await isSignedBy(entry.text, key)) {
+      if (await isSignedBy(entry.text, key, claims)) {
         evidence.signed = { by: key.text, claims: decodeJwt(entry.text) };
         return this.#keep(entry);
       }
@@ -224,7 +226,12 @@ function refused(why: string): JwtVerdict {
   return { type: 'refused', why };
 }
 
-function isSignedBy(jwt: string, { algorithm, object }: PublicKey): Promise<boolean> {
+function malformed(why: string): SentJwt {
+  const verdict = refused(why);
+  return { judge: () => verdict, check: (_address, done) => done() };
+}
+
+function isSignedBy(jwt: string, { object }: PublicKey, { algorithm }: Claims): Promise<boolean> {
   return compactVerify(jwt, object, { algorithms: [algorithm] }).then(
     () => true,
     () => false,

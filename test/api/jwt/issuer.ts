@@ -86,7 +86,7 @@ export function trustedIssuer(settings: Partial<IssuerSettings> = {}, isDown = f
   };
   const judge = (jwt: string, address = ''): Promise<JwtVerdict> => {
     const sent = find(jwt);
-    return new Promise((resolve) => sent.check(address, () => resolve(sent.verdict)));
+    return new Promise((resolve) => sent.check(address, () => resolve(sent.judge())));
   };
   return { configure, find, issuer, judge, key, time, verifier };
 }

@@ -106,7 +106,7 @@ class World {
     assert.equal(this.#verifier.warnings.length, this.#isFailing ? 1 : 0);
     for (const stream of this.#streams) {
       const { jwt, sent } = stream;
-      const { verdict } = sent;
+      const verdict = sent.judge();
       const token = verdict.type === 'accepted' ? verdict.token : undefined;
       if (!this.#published.includes(jwt.key)) this.#doubtful.add(jwt);
       const isSound = !jwt.isForged && !this.#doubtful.has(jwt) && this.#trust?.token !== undefined;
@@ -138,7 +138,7 @@ class World {
     assert.equal(this.#calls, 0);
     assert.deepEqual(this.#received, this.#trust === undefined ? [] : this.#published);
     for (const { jwt, sent, token } of this.#streams)
-      assert.deepEqual([sent.verdict.type === 'unchecked', token], [false, this.#tokenOf(jwt)]);
+      assert.deepEqual([sent.judge().type === 'unchecked', token], [false, this.#tokenOf(jwt)]);
   }
 
   /** Lets the thread pool finish the signature that it has. */

@@ -29,11 +29,17 @@ function setUp(...jwks: readonly object[]) {
   return { ...trusted, whyOf };
 }
 
-test('3.1 each key is used with exactly one algorithm', async () => {
+test('3.1 a key is used only with the algorithm that it names, or else with those of its kind', async () => {
   const { whyOf } = setUp(RSA.jwk, { ...RSA.jwk, kid: 'strong', alg: 'RS512' });
   const signed = (kid: string, alg: string) => whyOf(RSA.sign({}, { kid, alg }));
   expect(await signed('rsa', 'RS256')).toBe('accepted');
-  expect(await signed('rsa', 'RS512')).toBe('refused: the issuer has no key "rsa" for RS512');
+  for (const alg of ['RS384', 'RS512', 'PS256', 'PS384', 'PS512']) {
+    const jwt = new SignJWT({ ...claimsWith() }).setProtectedHeader({ alg, kid: 'rsa' });
+    expect(await whyOf(await jwt.sign(RSA.pair.privateKey))).toBe('accepted');
+  }
+  // This signature has the padding of RS256.
+  expect(await signed('rsa', 'PS256')).toBe('refused: its signature is wrong');
+  expect(await signed('rsa', 'ES256')).toBe('refused: the issuer has no key "rsa" for ES256');
   expect(await signed('strong', 'RS512')).toBe('accepted');
   expect(await signed('strong', 'RS256')).toBe('refused: the issuer has no key "strong" for RS256');
 });
@@ -89,9 +95,24 @@ test('3.4 keys that are invalid, private or not for signatures are left out', ()
     null,
     jwk,
   ];
-  expect(parseKeys(JSON.stringify({ keys }))).toMatchObject([{ id: 'good', algorithm: 'ES256' }]);
+  expect(parseKeys(JSON.stringify({ keys }))).toMatchObject([
+    { id: 'good', algorithms: ['ES256'] },
+  ]);
   const privatePem = pair.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
   expect(() => parseKeys(privatePem)).toThrow('neither a JWKS nor public keys');
+});
+
+test('3.4 deep or odd members of a key set cost no other key', () => {
+  const deep = '['.repeat(5000) + ']'.repeat(5000);
+  const odd = [RSA.jwk, new SigningKey('odd').jwk].flatMap((jwk) =>
+    ['kty', 'crv', 'x', 'n', 'e', 'alg', 'use', 'key_ops', 'kid'].flatMap((name) =>
+      [deep, '""', '"AA"', 'null', '{"toString":1}'].map(
+        (value) => `${JSON.stringify(jwk).slice(0, -1)},"${name}":${value}}`,
+      ),
+    ),
+  );
+  const good = JSON.stringify(new SigningKey('good').jwk);
+  expect(parseKeys(`{"keys":[${deep},${odd.join()},${good}]}`).at(-1)?.id).toBe('good');
 });
 
 test('3.5 short RSA keys and shared secrets are left out', () => {

@@ -5,7 +5,7 @@ import { COOLDOWN_MS, REFRESH_MS } from '../../../src/api/jwt/issuer-keys.ts';
 import { MAX_WAITING_SIGNATURES } from '../../../src/api/jwt/signature-queue.ts';
 import { CACHE_BYTES } from '../../../src/api/jwt/verifier.ts';
 import { eventually } from '../../support/until.ts';
-import { ISSUER, jwksOf, NOW_S, SigningKey, SUBJECT, trustedIssuer } from './issuer.ts';
+import { claimsWith, ISSUER, jwksOf, NOW_S, SigningKey, SUBJECT, trustedIssuer } from './issuer.ts';
 
 /** Counts the signatures that reach the thread pool. */
 function countVerifications() {
@@ -25,6 +25,10 @@ function countVerifications() {
 function forgeries(key: SigningKey, count: number, claims: object = {}): string[] {
   const signed = key.sign(claims).slice(0, -86);
   return Array.from({ length: count }, (_, at) => signed + `${at}A`.padStart(86, 'B'));
+}
+
+function lists(levels: number): string {
+  return '['.repeat(levels) + ']'.repeat(levels);
 }
 
 test('the first rule wins whose subject and claims all match exactly', async () => {
@@ -53,6 +57,65 @@ test('the first rule wins whose subject and claims all match exactly', async () 
   ])
     expect(await tokenOf(claims)).toMatch(/^no rule matches/);
   expect(await tokenOf({ sub: 'b' })).toMatch(/rule \d, the claim "kubernetes.io" is missing$/);
+});
+
+test('a list in a rule names members that the claim must all have', async () => {
+  const { configure, judge, key } = trustedIssuer({
+    rules: [
+      { claims: { groups: ['ops', 'oncall'] }, token: 'both' },
+      { claims: { groups: ['ops'] }, token: 'one' },
+      { claims: { realm_access: { roles: [7] } }, token: 'nested' },
+    ],
+  });
+  const tokenOf = async (claims: object) => {
+    const verdict = await judge(key.sign(claims));
+    return verdict.type === 'accepted' ? verdict.token : verdict.why;
+  };
+  expect(await tokenOf({ groups: ['oncall', 'dev', 'ops'] })).toBe('both');
+  expect(await tokenOf({ groups: ['dev', 'ops'] })).toBe('one');
+  expect(await tokenOf({ groups: 'ops' })).toBe('one');
+  expect(await tokenOf({ realm_access: { roles: [1, 7] } })).toBe('nested');
+  for (const groups of [[], ['oncall'], ['devops'], 'devops', 'dev ops', [['ops']], { 0: 'ops' }])
+    expect(await tokenOf({ groups, realm_access: { roles: ['7'] } })).toMatch(/^no rule matches/);
+  configure({ rules: [{ claims: { groups: 'ops' }, token: 'exact' }] });
+  expect(await tokenOf({ groups: ['ops'] })).toMatch(
+    'is ["ops"]: to match a member, write ["ops"]',
+  );
+});
+
+test('a JWT of more than 32 levels is refused, wherever they are', async () => {
+  const { judge, key } = trustedIssuer({ rules: [{ claims: { team: 'web' }, token: 'web' }] });
+  const signed = (more: string): string =>
+    key.sign(Buffer.from(`${JSON.stringify(claimsWith()).slice(0, -1)},${more}}`));
+  expect((await judge(signed(`"team":"web","notes":${lists(31)}`))).type).toBe('accepted');
+  for (const jwt of [
+    signed(`"team":"web","notes":${lists(32)}`),
+    signed(`"team":${lists(50_000)}`),
+    key.sign({ team: 'web' }, { notes: JSON.parse(lists(32)) }),
+  ])
+    expect(await judge(jwt)).toEqual({
+      type: 'refused',
+      why: 'it is nested deeper than 32 levels',
+    });
+});
+
+test("SPIFFE's bundle signs the JWTs of its trust domain, which need no `iss`", async () => {
+  const [domain, ca] = ['spiffe://shop.example', new SigningKey('ca')];
+  const sub = `${domain}/web`;
+  const { configure, issuer, judge, key } = trustedIssuer();
+  const keys = [
+    { ...ca.jwk, use: 'x509-svid' },
+    { ...key.jwk, use: 'jwt-svid' },
+  ];
+  issuer.published = JSON.stringify({ keys, spiffe_sequence: 1 });
+  configure({ issuer: domain, rules: [{ claims: { aud: ['synod'] }, token: 'web' }] });
+  const typeOf = async (claims: object, by = key) => (await judge(by.sign(claims))).type;
+  expect(await typeOf({ iss: undefined, sub, aud: ['synod'] })).toBe('accepted');
+  expect(await typeOf({ iss: domain, sub })).toBe('accepted');
+  expect(await typeOf({ iss: undefined, sub }, ca)).toBe('refused');
+  expect(await typeOf({ iss: 'other', sub })).toBe('refused');
+  for (const other of [`${domain}.org/web`, `spiffe://other/${sub}`, 'web'])
+    expect(await typeOf({ iss: undefined, sub: other })).toBe('refused');
 });
 
 test('`exp` is required and exact, and the clock of the issuer may be a minute ahead', async () => {
@@ -136,7 +199,7 @@ test('a flood takes one thread, and a valid JWT from another address is next', a
   await judge(known);
   const count = countVerifications();
   const flood = forgeries(key, MAX_WAITING_SIGNATURES + 101).map((jwt) => judge(jwt, 'flooder'));
-  expect(find(known).verdict.type).toBe('accepted');
+  expect(find(known).judge().type).toBe('accepted');
   expect((await judge(key.sign(), 'honest')).type).toBe('accepted');
   expect(count.all).toBeLessThanOrEqual(4);
   const types = (await Promise.all(flood)).map(({ type }) => type);
@@ -150,14 +213,14 @@ test('a flood evicts its own JWTs from the cache, and none that has signed in', 
   await judge(known);
   const [first = '', ...others] = forgeries(key, CACHE_BYTES / 8192, { padding: 'x'.repeat(8192) });
   await judge(first);
-  expect(find(first).verdict.type).toBe('refused');
+  expect(find(first).judge().type).toBe('refused');
   for (const jwt of others) find(jwt);
-  expect([find(first).verdict.type, find(known).verdict.type]).toEqual(['unchecked', 'accepted']);
+  expect([find(first).judge().type, find(known).judge().type]).toEqual(['unchecked', 'accepted']);
 });
 
 test('a JWT that was saved with its quotes is refused with that reason', () => {
   const { key, verifier } = trustedIssuer();
-  expect(verifier.find(`"${key.sign()}"`)?.verdict).toMatchObject({
+  expect(verifier.find(`"${key.sign()}"`)?.judge()).toMatchObject({
     why: expect.stringContaining('in quotes'),
   });
 });

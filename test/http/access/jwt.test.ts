@@ -135,7 +135,7 @@ test('a wait ends when its JWT expires, with the refusal that every later reques
   const unchanged = { 'if-none-match': `"${revision}"`, prefer: 'wait=60' };
   const headers = { authorization: `Bearer ${jwt}`, ...unchanged };
   const waiting = send(jwt, '/v1/kv/app/a', { headers });
-  await eventually(() => verifier.find(jwt)?.verdict.type === 'accepted');
+  await eventually(() => verifier.find(jwt)?.judge().type === 'accepted');
   await admin.get('app/a');
   pass(LIFE_S * 1000);
   expect(await (await waiting).json()).toMatchObject({
@@ -196,7 +196,7 @@ const ENDINGS: Record<string, readonly [number, (world: World) => unknown]> = {
     async ({ find, issuer, jwt, pass }) => {
       issuer.published = jwksOf(new SigningKey('second'));
       pass(REFRESH_MS);
-      await eventually(() => find(jwt).verdict.type === 'refused');
+      await eventually(() => find(jwt).judge().type === 'refused');
     },
   ],
   'its rule names another token': [
