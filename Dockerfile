@@ -22,7 +22,7 @@ COPY config/install.sh config/synod.service config/
 COPY package.json LICENSE scripts/container-ready ./
 
 # 1000 is the user "node" of the base image. A new volume gets the owner of its mount point.
-RUN install -d -o 1000 -g 1000 -m 0700 /data /secret /archive && ln -s /app/dist/cli/synod.cjs /usr/local/bin/synod
+RUN install -d -o 1000 -g 1000 -m 0700 /data /secret /founded /archive && ln -s /app/dist/cli/synod.cjs /usr/local/bin/synod
 USER 1000:1000
 VOLUME /data
 ENV SYNOD_DATA_DIR=/data/replica

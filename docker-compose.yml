@@ -15,6 +15,9 @@ x-hardened: &hardened
     - ALL
   security_opt:
     - no-new-privileges:true
+  logging:
+    driver: local
+    options: { max-size: 20m, max-file: '5' }
 
 x-replica: &replica
   <<: *hardened
@@ -111,6 +114,8 @@ x-environment: &environment
   SYNOD_LISTEN_CLIENT_HOST: 0.0.0.0
   SYNOD_LISTEN_PEER_HOST: 0.0.0.0
   SYNOD_SECRET_FILE: /secret/secret
+  # While this volume exists, replicas that miss their data found no empty cluster.
+  SYNOD_FOUNDED_FILE: /founded/cluster.id
   # A day of history, for "synod undo".
   SYNOD_TIMING_HISTORY_MS: ${SYNOD_TIMING_HISTORY_MS:-86400000}
   SYNOD_LIMITS_HISTORY_REVISIONS: ${SYNOD_LIMITS_HISTORY_REVISIONS:-1000000000}
@@ -177,6 +182,7 @@ services:
       - 127.0.0.1:7600:7600
     volumes:
       - secret:/secret:ro
+      - founded:/founded
       - replica-1:/data
 
   replica-2:
@@ -190,6 +196,7 @@ services:
       - 127.0.0.1:7610:7600
     volumes:
       - secret:/secret:ro
+      - founded:/founded
       - replica-2:/data
 
   replica-3:
@@ -203,6 +210,7 @@ services:
       - 127.0.0.1:7620:7600
     volumes:
       - secret:/secret:ro
+      - founded:/founded
       - replica-3:/data
 
   archiver:
@@ -271,6 +279,7 @@ services:
 
 volumes:
   secret:
+  founded:
   replica-1:
   replica-2:
   replica-3:

@@ -5,6 +5,7 @@
 #   sh kubernetes-update.sh [NAMESPACE]
 #
 # It evicts pods instead of deleting them, so Kubernetes refuses what the disruption budget forbids.
+# Once a pod is ready, it records that the cluster exists, in the ConfigMap synod-founded.
 # You can stop it and run it again at any time.
 set -eu
 
@@ -33,6 +34,9 @@ while :; do
   IFS=: read -r generation observed revision replicas updated ready <<END
 $state
 END
+  if [ "${ready:-0}" != 0 ] && [ -z "$(get configmap synod-founded --ignore-not-found -o name)" ]; then
+    kubectl --namespace "$namespace" create configmap synod-founded --from-literal=mayFound=false
+  fi
   if [ "$generation" = "$observed" ]; then
     old=$(get pods -l "app=synod,controller-revision-hash,controller-revision-hash!=$revision" \
       -o 'jsonpath={range .items[*]}{.metadata.name}:{.metadata.deletionTimestamp} {end}')

@@ -7,9 +7,9 @@
 #        --from-literal=secret="$(openssl rand -hex 32)" \
 #        --from-literal=admin-token="$(openssl rand -hex 32)"
 #
-# 3. kubectl apply -f kubernetes.yaml
+# 3. kubectl apply -f kubernetes.yaml && sh kubernetes-update.sh
 #
-# A change of the image or of the pods takes effect when you run kubernetes-update.sh.
+# Repeat step 3 for each change of the image or of the pods.
 #
 # Clients in the same namespace use http://synod:7600.
 
@@ -122,6 +122,11 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
+            # kubernetes-update.sh creates this ConfigMap once the cluster exists. From then on, pods
+            # that miss their data found no empty cluster.
+            - name: SYNOD_MAY_FOUND
+              valueFrom:
+                configMapKeyRef: { name: synod-founded, key: mayFound, optional: true }
             # For `kubectl exec synod-1 -- synod status`.
             - name: SYNOD_ENDPOINTS
               value: http://synod-1.synod-replicas:7600,http://synod-2.synod-replicas:7600,http://synod-3.synod-replicas:7600

@@ -455,6 +455,14 @@ export const configSchema = z.strictObject({
     .boolean()
     .default(true)
     .describe('whether empty replicas may found a new cluster; if not, they can only join one'),
+  foundedFile: z
+    .string()
+    .min(1)
+    .exactOptional()
+    .describe(
+      'file outside dataDir in which the replica records its cluster; while it exists, the ' +
+        'replica founds no other. With relativePaths "file", the default for NAME.json is founded/NAME.id',
+    ),
   autoRejoin: z
     .boolean()
     .default(false)

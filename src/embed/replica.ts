@@ -67,6 +67,7 @@ export interface FileSettings {
   };
   readonly quorums?: { readonly phase1?: number; readonly phase2?: number };
   readonly mayFound?: boolean;
+  readonly foundedFile?: string;
   readonly autoRejoin?: boolean;
   readonly leaseReads?: boolean;
   readonly defaultConsistency?: 'linearizable' | 'lease';

@@ -17,7 +17,8 @@
  *
  * A replica that comes back with an empty disk introduces itself like a new one. Members whose
  * genesis names another incarnation under its id reject it with instructions for the operator. So a
- * founder that lost its disk cannot found a second cluster.
+ * founder that lost its disk cannot found a second cluster. If all disks are missing, nobody is left
+ * to reject it; then one member's `foundingBan` is enough to prevent that.
  *
  * A replica that an operator adds later introduces itself in the same way. The answer is the
  * membership that names it, which becomes its genesis. Its epoch is later than the first.
@@ -62,7 +63,8 @@ export interface BootstrapOptions {
   readonly self: ReplicaId;
   readonly members: readonly InitialMember[];
   readonly quorums: QuorumSizes | undefined;
-  readonly mayFound?: boolean | undefined;
+  /** Why this replica may only join a cluster, and takes no part in founding one. */
+  readonly foundingBan?: Notice | undefined;
   readonly autoRejoin?: boolean | undefined;
   /** The version of this replica. */
   readonly version: string;
@@ -110,10 +112,10 @@ export class Bootstrap {
 
   /** Tells an operator what bootstrap is waiting for; `undefined` once it has finished. */
   get waitsFor(): Notice | undefined {
-    const { directory, members } = this.#options;
+    const { directory, foundingBan, members } = this.#options;
     if (directory.genesis !== undefined) return undefined;
     if (this.#refusal !== undefined) return this.#refusal;
-    if (this.#options.mayFound === false) return notice('awaiting_admission');
+    if (foundingBan !== undefined) return foundingBan;
     const tooOld = [...this.#heard].filter(([, incarnation]) => this.#isTooOld(incarnation));
     if (tooOld.length > 0) {
       return notice('versions_too_old', {
@@ -150,13 +152,17 @@ export class Bootstrap {
   /** Resends messages that may have been lost. */
   tick(): void {
     this.#ticks += 1;
-    const { directory, members, self } = this.#options;
+    const { directory, foundingBan, members, self } = this.#options;
     if (directory.genesis !== undefined) {
       if (directory.genesis.epoch === 1) this.#sendGenesis(directory.genesis);
       return;
     }
-    if (this.#ticks === NO_CLUSTER_TICKS && hasCode(this.waitsFor, 'awaiting_admission'))
-      this.#options.onRefused(notice('awaiting_admission'));
+    if (
+      this.#ticks === NO_CLUSTER_TICKS &&
+      foundingBan !== undefined &&
+      this.#refusal === undefined
+    )
+      this.#options.onRefused(foundingBan);
     this.#found();
     for (const { id } of members) if (id !== self) this.#introduce(id);
   }
@@ -192,7 +198,7 @@ export class Bootstrap {
     const current = membership();
     if (genesis === undefined) {
       // Without an echo of its incarnation, the founder does not count this replica.
-      if (this.#options.mayFound === false) return;
+      if (this.#options.foundingBan !== undefined) return;
       this.#heard.set(from, incarnation);
       if (from === this.#founder && !this.#isFit(incarnation))
         this.#askVersion(from, () => this.#introduce(from));
@@ -222,7 +228,7 @@ export class Bootstrap {
   #found(): void {
     const { members, quorums, self, drawClusterId } = this.#options;
     if (self !== this.#founder || this.#refusal !== undefined) return;
-    if (this.#options.mayFound === false) return;
+    if (this.#options.foundingBan !== undefined) return;
     const named = members.flatMap((member) => {
       const incarnation = this.#incarnations.get(member.id);
       return incarnation === undefined ? [] : [{ ...member, incarnation, role: 'voter' } as const];

@@ -19,6 +19,8 @@ export const CATALOGUE = {
     'waiting for replica {replica} to found the cluster; its /v1/cluster or /readyz says what it is waiting for',
   awaiting_admission:
     'the data directory is empty and mayFound is off, so this replica waits until a running cluster admits it. If it is new, add it with "synod members add". If most replicas have lost their data, nothing is replaced automatically: restore a backup or recover the cluster, as docs/guide/backup.md describes',
+  data_missing:
+    'the data directory is empty, but this replica belongs to cluster {clusterId}, so it founds no other and waits for that one. If a disk is not mounted, mount it and restart the replica. If most replicas have lost their data, restore a backup or recover the cluster, as docs/guide/backup.md describes. To start an empty cluster on purpose, delete {file} on every machine, and restart the replicas',
   awaiting_rejoin:
     "this member has lost its data directory. It rejoins as soon as a leader with autoRejoin has a quorum of other voters that are up to date. If the leader refuses it, as for a full disk, the leader's log says why. If most replicas have lost their data, nothing is replaced automatically: restore a backup or recover the cluster, as docs/guide/backup.md describes",
   refused_until_added:

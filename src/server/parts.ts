@@ -13,7 +13,7 @@ import type { Config } from '../config/config.ts';
 import { etcdUrlOf } from '../config/etcd-settings.ts';
 import { memoryLimitOf } from '../config/memory-limit.ts';
 import type { EtcdPort } from '../etcd/port.ts';
-import { hasCode } from '../notices/notice.ts';
+import { hasCode, type Notice, notice } from '../notices/notice.ts';
 import { assert } from '../runtime/assert.ts';
 import { memberOf, type Membership } from '../paxos/membership.ts';
 import { Host } from '../host/host.ts';
@@ -28,6 +28,7 @@ import { linkLine, replicaLine } from '../process/replica-log-lines.ts';
 import { etcdLimits, httpLimits, replicaLimits, stateLimits } from './limits.ts';
 import type { DataDirectory } from '../storage/directory/data-directory.ts';
 import type { DiskMonitor } from '../storage/directory/disk-monitor.ts';
+import { readFoundingRecord, writeFoundingRecord } from '../storage/directory/founding-record.ts';
 import { type LogOpened, openAcceptorLog } from '../storage/log/log-recovery.ts';
 import { openEngine } from '../storage/engine/open-engine.ts';
 import { HttpNetwork } from '../transport/http-network.ts';
@@ -247,6 +248,7 @@ function buildHost(parts: Parts): Host {
     onStateRead: () => directory.markRead(),
     openStorage: (membership, done) => openStorage(parts, membership, done),
     onMembership: (membership) => {
+      recordFounding(options, membership);
       network.setMembership(membership);
       credentials.setAddresses(memberOf(membership, config.replicaId));
     },
@@ -265,7 +267,7 @@ function buildHost(parts: Parts): Host {
     },
     hasAdminToken: adminToken !== undefined,
     autoRejoin: config.autoRejoin,
-    mayFound: config.mayFound,
+    foundingBan: directory.genesis === undefined ? foundingBanOf(config) : undefined,
     checkReadLease: (lengthMs, roundTripMs) =>
       readLeaseProblem(config.timing, lengthMs, roundTripMs),
     clock: CLOCK,
@@ -287,6 +289,25 @@ function buildHost(parts: Parts): Host {
     onCopy: onFatal,
     onFatal,
   });
+}
+
+function foundingBanOf({ foundedFile, mayFound }: Config): Notice | undefined {
+  if (!mayFound) return notice('awaiting_admission');
+  const record = foundedFile === undefined ? undefined : readFoundingRecord(foundedFile);
+  return record && notice('data_missing', { ...record });
+}
+
+/** A failure does not stop the replica, since the folder of its configuration may be read-only. */
+function recordFounding({ config, logger }: ServerOptions, { clusterId }: Membership): void {
+  const { foundedFile: file, replicaId } = config;
+  try {
+    if (file !== undefined) writeFoundingRecord({ file, clusterId }, replicaId);
+  } catch (error) {
+    logger.warn(
+      { err: error },
+      `cannot write ${file}, which keeps replicas that miss their data from founding an empty cluster: make its folder writable, or set foundedFile`,
+    );
+  }
 }
 
 /** Opens the state, then the Paxos log, which is read from the state's last durable slot on. */

@@ -66,7 +66,13 @@ const named = { metadata: z.object({ name: z.string() }) };
 const variable = z.object({
   name: z.string(),
   value: z.string().optional(),
-  valueFrom: z.object({ fieldRef: z.object({ fieldPath: z.string() }) }).optional(),
+  valueFrom: z
+    .object({
+      fieldRef: z.object({ fieldPath: z.string() }),
+      configMapKeyRef: z.object({ name: z.string(), key: z.string(), optional: z.literal(true) }),
+    })
+    .partial()
+    .optional(),
 });
 const manifest = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('ConfigMap'), ...named, data: z.record(z.string(), z.string()) }),
@@ -141,7 +147,7 @@ describe('for Kubernetes,', () => {
     writeFileSync(file, text.replaceAll(secrets, ''));
     const ofPod = new Map([["metadata.labels['apps.kubernetes.io/pod-index']", String(id)]]);
     const variables = container.env.map(({ name, value, valueFrom }) => {
-      return [name, value ?? ofPod.get(valueFrom?.fieldRef.fieldPath ?? '')];
+      return [name, value ?? ofPod.get(valueFrom?.fieldRef?.fieldPath ?? '')];
     });
     const env = {
       ...Object.fromEntries(variables),
@@ -179,6 +185,14 @@ describe('for Kubernetes,', () => {
     expect(readFileSync(script, 'utf8')).toMatch(/^(?![^]*\bdelete\b)[^]*\/eviction"/);
     const { status, stderr } = spawnSync('sh', [script, '--help'], { encoding: 'utf8' });
     expect([status, stderr]).toEqual([2, `usage: sh ${script} [NAMESPACE]\n`]);
+  });
+
+  test('the script creates the ConfigMap that turns founding off', () => {
+    const { name, key } =
+      container.env.find((one) => one.name === 'SYNOD_MAY_FOUND')?.valueFrom?.configMapKeyRef ?? {};
+    expect(readFileSync('config/kubernetes-update.sh', 'utf8')).toContain(
+      `create configmap ${name} --from-literal=${key}=false`,
+    );
   });
 
   test('one pod at a time is evicted, and has time to hand leadership over', () => {

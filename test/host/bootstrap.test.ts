@@ -1,5 +1,6 @@
 /** How a cluster is founded, and which replicas are refused. */
 import { describe, expect, test } from 'vitest';
+import { notice } from '../../src/notices/notice.ts';
 import type { ReplicaId } from '../../src/paxos/ballot.ts';
 import type { Membership } from '../../src/paxos/membership.ts';
 import type { Probed } from '../../src/transport/membership-request.ts';
@@ -68,7 +69,7 @@ class Bench {
       self: id,
       members: MEMBERS,
       quorums: undefined,
-      mayFound,
+      foundingBan: mayFound ? undefined : notice('awaiting_admission'),
       version: this.versions.get(id) ?? '0.9.0',
       runStep: (step) => step(),
       directory,

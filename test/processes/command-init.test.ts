@@ -6,7 +6,7 @@ import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { freeBasePort } from './launcher.ts';
-import { SynodCommand } from './synod-command.ts';
+import { type Running, SynodCommand } from './synod-command.ts';
 import { WITH_ONE_LOOPBACK } from '../support/platform.ts';
 
 function operator() {
@@ -20,13 +20,14 @@ function operator() {
     return stdout;
   };
   /** From another folder than the one of `init`. */
-  const serve = (said: string) =>
+  const serve = (said: string, ...flags: readonly string[]) =>
     Promise.all(
-      [...said.matchAll(/serve --config (.*)/g)].map(([, file = '']) =>
-        synod
-          .start(['serve', '--config', path.join(cwd, file)], { cwd: tmpdir() })
-          .printed('serving clients'),
-      ),
+      [...said.matchAll(/serve --config (.*)/g)].map(async ([, file = '']) => {
+        const args = ['serve', '--config', path.join(cwd, file), ...flags];
+        const replica = synod.start(args, { cwd: tmpdir() });
+        await replica.printed('serving clients');
+        return replica;
+      }),
     );
   return { cwd, output, run, serve };
 }
@@ -96,6 +97,49 @@ test('three addresses become a secured cluster that needs no flag, and a fourth 
   expect(renewed.stderr.match(/replica \d has moved to [^,]+/g)).toEqual([
     `replica 2 has moved to https://127.0.0.2:${port + 1}`,
   ]);
+});
+
+async function stop(replicas: readonly Running[]): Promise<void> {
+  for (const replica of replicas) replica.signal('SIGTERM');
+  await Promise.all(replicas.map(({ ended }) => ended));
+}
+
+test('a cluster is founded once: one replica rejoins, but none starts empty unless told to', async () => {
+  const { cwd, output, run, serve } = operator();
+  const port = await freeBasePort();
+  const hosts = [0, 10, 20].map((offset) => `127.0.0.1:${port + offset}`);
+  const said = await output(`init ${hosts.join(' ')}`);
+  const remove = (name: string, ...ids: readonly number[]) => {
+    for (const id of ids) {
+      const folder = `synod-cluster/127.0.0.1-${port + 10 * (id - 1)}`;
+      rmSync(path.join(cwd, folder, name), { recursive: true });
+    }
+  };
+  const first = await serve(said);
+  await output('put kept 1 --timeout 60s');
+  await waitFor(async () => (await run('health')).status === 0 || undefined, {
+    what: 'health',
+    limitMs: 60_000,
+  });
+  await stop(first);
+
+  // As after an upgrade from a version that wrote no record, except on the replica without data.
+  remove('founded', 2, 3);
+  remove('data', 1);
+  const second = await serve(said, '--auto-rejoin', 'true');
+  expect(await output(`get kept --timeout 60s --endpoints ${hosts[0]}`)).toBe('1');
+  await stop(second);
+
+  remove('data', 1, 2, 3);
+  remove('founded', 1, 2);
+  const empty = await serve(said);
+  await empty[2]?.printed(`127.0.0.1-${port + 20}/founded/config.id on every machine`);
+  expect(await run('put other 1 --timeout 1s')).toMatchObject({ status: 5 });
+  await stop(empty);
+
+  remove('founded', 3);
+  await serve(said);
+  expect(await run('get kept --timeout 60s')).toMatchObject({ status: 3 });
 });
 
 test('status and health name a missing founder, and a change that waits for a restart', async () => {

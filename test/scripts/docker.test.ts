@@ -51,7 +51,9 @@ describe('Dockerfile', () => {
 
   test('runs as a user other than root, who owns the data', () => {
     expect(instruction('USER')).toBe('1000:1000');
-    expect(instruction('RUN')).toContain('install -d -o 1000 -g 1000 -m 0700 /data /secret');
+    expect(instruction('RUN')).toContain(
+      'install -d -o 1000 -g 1000 -m 0700 /data /secret /founded',
+    );
     expect(last.indexOf('install -d')).toBeLessThan(last.indexOf('USER'));
     expect(instruction('VOLUME')).toBe('/data');
   });
@@ -118,6 +120,7 @@ describe('docker-compose.yml', () => {
       expect(block).toMatch(/no-new-privileges:true/);
       expect(block).toMatch(/tmpfs:\s+- \/tmp/);
       expect(block).toMatch(/init: true/);
+      expect(block).toMatch(/max-size: \d+m, max-file: '\d+'/);
       expect(block).toMatch(/build: \./);
       expect(block).not.toMatch(/privileged: true|network_mode: host|docker\.sock/);
     },
@@ -137,6 +140,8 @@ describe('docker-compose.yml', () => {
       expect(block).toMatch(/depends_on:\s+secret:\s+condition: service_completed_successfully\n/);
       expect(block).toContain(`- replica-${id}:/data\n`);
       expect(block).toContain('- secret:/secret:ro\n');
+      expect(block).toContain('- founded:/founded\n');
+      expect(variablesOf(id)['SYNOD_FOUNDED_FILE']).toMatch(/^\/founded\//);
       expect(compose).toMatch(new RegExp(String.raw`^volumes:[^]*^  replica-${id}:$`, 'm'));
     },
   );
@@ -174,7 +179,7 @@ describe('docker-compose.yml', () => {
 
   test.each(REPLICAS)('replica %i gets every setting of the shell that is not its own', (id) => {
     const { environment } = parse(compose, { merge: true }).services[`replica-${id}`];
-    const own = /^SYNOD_(CONFIG|REPLICA_ID|DATA_DIR|MEMBERS|SECRET_FILE|LISTEN_.*)$/;
+    const own = /^SYNOD_(CONFIG|REPLICA_ID|DATA_DIR|MEMBERS|SECRET_FILE|FOUNDED_FILE|LISTEN_.*)$/;
     const isPassed = (name: string): boolean =>
       environment[name] === null || String(environment[name]).includes(`\${${name}:-`);
     const names = ['SYNOD_ADMIN_TOKEN', ...SETTINGS.map(({ variable }) => variable)];

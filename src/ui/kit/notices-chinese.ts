@@ -10,6 +10,8 @@ export const CHINESE: Readonly<Record<NoticeCode, string>> = {
   awaiting_founder: '正在等待副本 {replica} 创建集群，详情见其 /v1/cluster 或 /readyz',
   awaiting_admission:
     '数据目录为空且 mayFound 已关闭，该副本正在等待现有集群接纳。如果是新副本，请用“synod members add”添加。如果多数副本都丢失了数据，则不会自动替换：请按照“docs/guide/backup.md”从备份还原或恢复集群',
+  data_missing:
+    '数据目录为空，但该副本属于集群 {clusterId}，因此不会创建新集群，而是等待原集群。如果磁盘未挂载，请挂载后重启副本。如果多数副本都丢失了数据，请按照“docs/guide/backup.md”从备份还原或恢复集群。如果确实要创建空集群，请在每台机器上删除 {file} 并重启副本',
   awaiting_rejoin:
     '该成员的数据目录已丢失。只要领导者开启了 autoRejoin，且已追平日志的其他投票成员构成多数派，它就会自动重新加入。如果被拒绝（例如磁盘已满），原因见领导者的日志。如果多数副本都丢失了数据，则不会自动替换：请按照“docs/guide/backup.md”从备份还原或恢复集群',
   refused_until_added:

@@ -16,7 +16,7 @@ export function manifestSteps(operator: Operator): Steps {
       );
       await operator.run(guide('manifest'));
       await operator.untilVoters(3);
-      await operator.run('kubectl exec synod-1 -- mktemp');
+      await operator.run('kubectl exec synod-1 -- mktemp; kubectl get configmap synod-founded');
     },
     'manifest: a rolling update': underLoad(async () => {
       await operator.run(
