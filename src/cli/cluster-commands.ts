@@ -398,7 +398,7 @@ function addAccessCommands(program: StrictCommand): void {
       usage: 'add NAME --read|--write WHAT...',
       summary: 'make a token, and print it',
       description:
-        'WHAT is keys:PREFIX, locks:PREFIX, leases:own, leases (of all tokens), cluster or access. Writing includes reading.',
+        'WHAT is keys:PREFIX, locks:PREFIX, leases:own, keys, locks or leases (all of them), cluster or access. Writing includes reading.',
       examples: [
         ['access add web --write keys:app/ leases:own --output web.token', ''],
         ['access add monitor --read cluster --ttl 90d', ''],

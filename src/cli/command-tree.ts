@@ -95,6 +95,12 @@ async function rethrow(command: StrictCommand, error: unknown): Promise<never> {
   return command.throwWithUsage(withSeconds(backupFailure(error), command));
 }
 
+/** Adds `--all`, which stands for the empty prefix: that usually comes from an unset variable. */
+export function withAll(command: StrictCommand, description: string): StrictCommand {
+  command.advice.set('--prefix=', 'if you mean every key of the cluster:  --all');
+  return command.option('--all', description);
+}
+
 export function withIdentity(command: StrictCommand): StrictCommand {
   return command.option(
     '--identity <file>',

@@ -1,6 +1,6 @@
 /** Declares the commands that take configuration from files to keys, and from keys to programs. */
 import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
-import { declare, runs } from './command-tree.ts';
+import { declare, runs, withAll } from './command-tree.ts';
 
 const SOURCE =
   'SOURCE is a folder with a file for each key, or one file: .env, JSON, YAML or an export.';
@@ -88,17 +88,15 @@ function formatOption(description: string, ...formats: readonly string[]): Stric
 }
 
 function withSource(command: StrictCommand): StrictCommand {
-  return command
-    .addOption(
-      new StrictOption('--prefix <prefix>', 'where the keys are, such as app/').allowEmpty(),
-    )
+  command.option('--prefix <prefix>', 'where the keys are, such as app/');
+  return withAll(command, 'the whole cluster, in place of a prefix')
     .option('--prune', 'delete the keys of the prefix that the source lacks')
     .addOption(formatOption('of the file (default: by its name)', 'env', 'json', 'yaml', 'export'));
 }
 
 function withFollowing(command: StrictCommand): StrictCommand {
-  return command
-    .addOption(list('--prefix <prefix>', 'the keys to use; can be repeated').allowEmpty())
+  command.addOption(list('--prefix <prefix>', 'the keys to use; can be repeated'));
+  return withAll(command, 'use every key of the cluster')
     .addOption(list('--allow-empty <prefix>', 'this prefix may have no keys').allowEmpty())
     .addOption(list('--allow <variable>', 'a key may set this variable, such as PATH'))
     .option('--upper', 'write the names of variables in upper case')

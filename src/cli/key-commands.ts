@@ -1,6 +1,6 @@
 /** Declares the key commands, with their options and help. */
 import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
-import { declare, runs, withSourceOptions } from './command-tree.ts';
+import { declare, runs, withAll, withSourceOptions } from './command-tree.ts';
 
 export function addKeyCommands(program: StrictCommand): void {
   const get = declare(
@@ -65,12 +65,10 @@ export function addKeyCommands(program: StrictCommand): void {
     '[keys...]',
   )
     .aliases(['rm', 'delete'])
-    .addOption(
-      new StrictOption('--prefix <prefix>', 'delete every key that begins with this').allowEmpty(),
-    )
+    .option('--prefix <prefix>', 'delete every key that begins with this')
     .option('-y, --yes', 'skip the confirmation prompt');
   runs(
-    withKey64(withConditions(withEnds(del))),
+    withKey64(withConditions(withEnds(withAll(del, 'delete every key of the cluster')))),
     async () => (await import('./keys/delete.ts')).del,
   );
 
@@ -98,7 +96,7 @@ export function addKeyCommands(program: StrictCommand): void {
     .option('--revision <N>', 'list the store as it was at this revision')
     .option('-0, --null', 'end each key with a zero byte, for xargs -0');
   runs(
-    withFrom(withConsistency(withOrderAndFilter(withEnds(ls)))),
+    withFrom(withConsistency(withOrderAndFilter(withEnds(ls, { mayBeEmpty: true })))),
     async () => (await import('./keys/list.ts')).list,
   );
 
@@ -141,10 +139,14 @@ export function addKeyCommands(program: StrictCommand): void {
     .addOption(
       new StrictOption('--prefix <prefix>', 'watch every key that begins with this').allowEmpty(),
     )
+    .option('--all', 'watch every key')
     .option('--since <revision>', 'begin after this revision, instead of now')
     .option('--initial', 'report the existing keys first')
     .option('--count <N>', 'end after this many changes');
-  runs(withKey64(withEnds(watch)), async () => (await import('./keys/watch.ts')).watch);
+  runs(
+    withKey64(withEnds(watch, { mayBeEmpty: true })),
+    async () => (await import('./keys/watch.ts')).watch,
+  );
 
   const txn = declare(
     program,
@@ -215,9 +217,7 @@ export function addKeyCommands(program: StrictCommand): void {
     .option('--leased <how>', 'keys in FILE with an etcd lease: skip, keep, or a TTL')
     .option('--from-etcd <url>', 'copy the keys and leases of a running etcd')
     .option('--from-consul <url>', 'copy the keys of a running Consul')
-    .addOption(
-      new StrictOption('--prefix <prefix>', 'copy only the keys that begin with this').allowEmpty(),
-    )
+    .option('--prefix <prefix>', 'copy only the keys that begin with this')
     .option('--overwrite', 'replace values that Synod clients wrote')
     .option('--skip-too-large', 'leave out keys and values that Synod cannot hold')
     .option('--keep-revision', "do not raise the revision above etcd's, which discards the history")
@@ -246,9 +246,7 @@ function addUndoCommands(program: StrictCommand): void {
     },
     '<revisions>',
   )
-    .addOption(
-      new StrictOption('--prefix <prefix>', 'only the keys that begin with this').allowEmpty(),
-    )
+    .option('--prefix <prefix>', 'only the keys that begin with this')
     .option('--deletes', 'only bring back deleted keys');
   runs(withUndoOptions(withEnds(undo)), async () => (await import('./keys/undo/undo.ts')).undo);
 
@@ -265,8 +263,10 @@ function addUndoCommands(program: StrictCommand): void {
         ['rollback config/ --from s3://backups/prod --to 2026-03-01T14:05Z', ''],
       ],
     },
-    '<prefix>',
-  ).option('--from <source>', 'take the keys from a backup or an archive');
+    '[prefix]',
+  )
+    .option('--all', 'every key of the cluster, in place of PREFIX')
+    .option('--from <source>', 'take the keys from a backup or an archive');
   runs(
     withUndoOptions(withKey64(withSourceOptions(rollback, 'the moment'))),
     async () => (await import('./keys/undo/rollback.ts')).rollback,
@@ -291,10 +291,11 @@ function withKey64(command: StrictCommand): StrictCommand {
   return command.option('--key64', 'KEY is written in base64url, for keys that are not text');
 }
 
-function withEnds(command: StrictCommand): StrictCommand {
-  return command
-    .addOption(new StrictOption('--start <key>', 'start of the key range (inclusive)').allowEmpty())
-    .addOption(new StrictOption('--end <key>', 'end of the key range (exclusive)').allowEmpty());
+function withEnds(command: StrictCommand, { mayBeEmpty = false } = {}): StrictCommand {
+  const start = new StrictOption('--start <key>', 'start of the key range (inclusive)');
+  const end = new StrictOption('--end <key>', 'end of the key range (exclusive)');
+  for (const one of [start, end]) command.addOption(mayBeEmpty ? one.allowEmpty() : one);
+  return command;
 }
 
 function withOrderAndFilter(command: StrictCommand): StrictCommand {

@@ -94,19 +94,19 @@ test('a rollback to a time that the clock showed twice names the revisions', asy
       revisions,
     });
   }
-  expect(await run(user, rollback, '', { to: '2020-01-01T12:17Z' })).toMatch(
+  expect(await run(user, rollback, '', { all: true, to: '2020-01-01T12:17Z' })).toMatch(
     /^1: .*nothing was changed.*is ambiguous.*revision 2 .* or 4 .*history --prefix/s,
   );
-  expect(await run(user, rollback, '', { to: '20200101T123000Z', dryRun: true })).toMatch(
-    /^0: .*back to revision 4/,
-  );
+  expect(
+    await run(user, rollback, '', { all: true, to: '20200101T123000Z', dryRun: true }),
+  ).toMatch(/^0: .*back to revision 4/);
   // The clock of the replica that answers is years ahead of the leader's.
   const leaderClock = vi.spyOn(MemoryReplica.prototype, 'leaderClock');
   onTestFinished(() => leaderClock.mockRestore());
   leaderClock.mockImplementation((_, done) =>
     done({ wallMs: Date.UTC(2020, 0, 1, 12, 45), clusterMs: 5 }),
   );
-  expect(await run(user, rollback, '', { to: '15m', dryRun: true })).toMatch(
+  expect(await run(user, rollback, '', { all: true, to: '15m', dryRun: true })).toMatch(
     /^0: .*back to revision 4/,
   );
 });

@@ -49,7 +49,6 @@ test('ls sorts, filters and counts a range', async () => {
 test('del deletes a range after it was confirmed', async () => {
   const range = { start: 'a', end: 'c' };
   expect(await run(del, range)).toContain('Delete 2 keys, everything from "a" on, before "c"?');
-  expect(await run(del, { start: '', yes: true })).toMatch(/^2: .*--start: must not be empty/);
   expect(await run(del, { ...range, yes: true })).toMatch(
     /^0: To undo this: {2}synod undo 4 --endpoints=\S+\nok\t2 deleted\trevision 4\n$/,
   );

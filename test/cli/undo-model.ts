@@ -151,7 +151,7 @@ export async function propertyOf(code: typeof REAL): Promise<fc.IAsyncProperty<[
     const user = { endpoints: url, tokenFile, meanwhile, code };
     const said = await (command === 'undo'
       ? run(user, code.undo, `${since + 1}..${to}`, { prefix, overwriteLeased })
-      : run(user, code.rollback, prefix, { to: `${since}`, overwriteLeased }));
+      : run(user, code.rollback, prefix, { to: `${since}`, overwriteLeased, all: prefix === '' }));
     const { contents } = await snapshotOf(store);
     expect({ status: Number(said[0]), contents }).toEqual(
       predict(given, states.slice(first, last + 1), states.slice(last), live),

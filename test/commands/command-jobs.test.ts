@@ -70,7 +70,7 @@ test('commands continue with a token that is renewed first, and then written to 
   const isGuarded = async () =>
     (await new SynodCommand(urls).run(['get', 'a'])).status === 7 || undefined;
   await waitFor(isGuarded, { what: 'access control', limitMs: 30_000 });
-  const rules = ['--write', 'keys:', 'locks:', 'leases', 'cluster', 'access'];
+  const rules = ['--write', 'keys', 'locks', 'leases', 'cluster', 'access'];
   await admin.output('access', 'add', 'web', ...rules, '--output', file);
   await admin.output('put', 'a', 'before');
   const web = new SynodCommand(urls, { SYNOD_TOKEN_FILE: file, SYNOD_TIMEOUT: '30s' });

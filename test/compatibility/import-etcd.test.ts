@@ -124,7 +124,7 @@ test('without the right to raise the revision, it copies and warns', async () =>
   onTestFinished(() => useCredentials({}));
   const { copy, etcd, folder, url } = await startBoth({}, { adminTokenFile });
   const token = path.join(folder, 'token');
-  const rights = `--write keys: leases:own --read cluster --output ${token} --token-file ${adminTokenFile}`;
+  const rights = `--write keys leases:own --read cluster --output ${token} --token-file ${adminTokenFile}`;
   await new SynodCommand([url]).run(`access add copier ${rights}`.split(' '));
   for (let at = 0; at < 20; at += 1) await etcd.put('a', `${at}`);
   expect(await copy('--token-file', token)).toMatchObject({

@@ -88,7 +88,7 @@ test('a JWT', async () => {
   const replica = new SingleReplica(makeFolder(), await freeBasePort(), { main, flags });
   const variables = { SYNOD_ENDPOINTS: replica.clientUrl };
   await replica.says('serving clients on');
-  await synod(`access add web --write keys: --token-file ${admin}`, variables);
+  await synod(`access add web --write keys --token-file ${admin}`, variables);
   const jwt = write('jwt', key.sign({ exp: Date.now() / 1000 + 600 }));
   await synod(`put a 1 --token-file ${jwt}`, variables);
   expect(await synod(`get a --token-file ${jwt}`, variables)).toBe('1');

@@ -41,10 +41,10 @@ async function listen(answer: RequestListener): Promise<string> {
 test('more keys than the server deletes at once are deleted in steps', async () => {
   const keys = new Set(['a', 'b', 'c', 'd', 'e']);
   const synod = new SynodCommand([await startFullReplica(keys)]);
-  expect(await synod.run(['del', '--prefix', '', '--yes'])).toEqual({
+  expect(await synod.run(['del', '--all', '--yes'])).toEqual({
     status: 0,
     stdout: expect.stringMatching(/^ok\t5 deleted\trevision 8\t/),
-    stderr: `5 keys are too many to delete at once: deleting in steps\nTo undo this:  synod undo 8..8 --deletes --prefix= --endpoints=${synod.endpoints}\n`,
+    stderr: `5 keys are too many to delete at once: deleting in steps\nTo undo this:  synod undo 8..8 --deletes --endpoints=${synod.endpoints}\n`,
   });
   expect(keys.size).toBe(0);
 });

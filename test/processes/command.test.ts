@@ -154,7 +154,7 @@ describe('keys', () => {
     const before = await command().output('export');
     const file = path.join(folder, 'all.ndjson');
     writeFileSync(file, `\uFEFF${before.replaceAll('\n', '\r\n')}`);
-    await command().output('del', '--prefix', '', '--yes');
+    await command().output('del', '--all', '--yes');
     expect(await synod('import', file, '--dry-run')).toMatchObject(done);
     expect(await synod('ls')).toEqual({ ...done, stdout: '' });
     expect(await synod('import', file)).toMatchObject({

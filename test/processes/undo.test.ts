@@ -40,7 +40,7 @@ test('the command that a delete prints brings back all but changed and ended key
   await put('leased', 'old', { lease: alive });
   await put('ended', 'old', { lease: ended });
   for (const key of ['rewritten', 'deleted twice']) await put(key);
-  const { stderr } = await synod.run(['del', '--prefix', '', '--yes']);
+  const { stderr } = await synod.run(['del', '--all', '--yes']);
   const undo =
     /^To undo this: {2}synod (undo \d+ --endpoints=\S+)\n$/.exec(stderr)?.[1]?.split(' ') ?? [];
   await store.leases.revoke(ended);
@@ -158,7 +158,7 @@ test('beyond the history, both point to a backup, from which rollback revives no
   await store.kv.compact(revision);
   for (const words of [
     ['undo', `${revision}`],
-    ['rollback', '', '--to', '1h'],
+    ['rollback', '--all', '--to', '1h'],
   ]) {
     expect(await synod.run(words)).toMatchObject({
       status: 1,
@@ -166,7 +166,7 @@ test('beyond the history, both point to a backup, from which rollback revives no
     });
   }
   await put('lock', '', { lease: alive });
-  const rollback = ['rollback', '', '--from', file, '--yes'];
+  const rollback = ['rollback', '--all', '--from', file, '--yes'];
   expect(await synod.run(rollback)).toMatchObject({
     status: 4,
     stdout: expect.stringMatching(/skip\tended\t.*skip\tlock\ta live lease.*\nincomplete/s),

@@ -5,13 +5,10 @@ import type { Quota, QuotaLimits } from '../../client/routes/quotas.ts';
 import { UsageError } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
-import { keyArgument, type KeyOptions, shownKey } from '../keys/key-argument.ts';
+import { prefixArgument, type PrefixOptions, shownKey } from '../keys/key-argument.ts';
 import type { Session } from '../session.ts';
 import { limitText, parseSize } from '../sizes.ts';
 
-export interface PrefixOptions extends KeyOptions {
-  readonly all?: boolean;
-}
 export interface LimitOptions extends PrefixOptions {
   readonly keys?: string;
   readonly bytes?: string;
@@ -34,7 +31,7 @@ export async function listQuotas({ session }: Call<object>): Promise<void> {
 
 export async function setQuota(command: Call<LimitOptions>): Promise<void> {
   const { session } = command;
-  const prefix = prefixOf(command);
+  const prefix = prefixArgument(command.args[0], command.options);
   const limits = limitsOf(command.options);
   const changed = await session.write({ undone: 'not set', check: CHECK }, ({ quotas }, call) =>
     quotas.set(prefix, limits, call),
@@ -52,19 +49,12 @@ export async function setQuota(command: Call<LimitOptions>): Promise<void> {
 
 export async function deleteQuota(command: Call<PrefixOptions>): Promise<void> {
   const { session } = command;
-  const prefix = prefixOf(command);
+  const prefix = prefixArgument(command.args[0], command.options);
   const deleted = await session.write({ undone: 'not deleted', check: CHECK }, ({ quotas }, call) =>
     quotas.delete(prefix, call),
   );
   if (session.isJson) return session.out.json(deleted);
   session.out.line('the quota was deleted; its keys stay');
-}
-
-/** An empty argument is refused, because it often comes from a variable that is not set. */
-function prefixOf({ args: [text = ''], options }: Call<PrefixOptions>): Key {
-  if ((text === '') !== (options.all === true))
-    throw new UsageError('give either a PREFIX, or --all for the whole store');
-  return text === '' ? '' : keyArgument(text, options);
 }
 
 function limitsOf({ bytes, keys }: LimitOptions): Partial<QuotaLimits> {

@@ -5,12 +5,14 @@ import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { printable } from '../../process/terminal-text.ts';
 import { messageOf } from '../../runtime/errors.ts';
 import { parseDuration, parseWait } from '../durations.ts';
+import { refuseBeside } from '../option-pairs.ts';
 import type { Session } from '../session.ts';
 import type { VariableOptions } from './names.ts';
 import { checkPrefix, partlyReadable, type PrefixesRead, readPrefixes } from './prefixes.ts';
 
 export interface FollowOptions extends VariableOptions {
   readonly prefix?: readonly string[];
+  readonly all?: boolean;
   readonly allowEmpty?: readonly string[];
   readonly quietTime: string;
   readonly maxWait?: string;
@@ -32,10 +34,9 @@ export class Follower {
   #wake: () => void = () => undefined;
   #problem: string | undefined;
 
-  constructor(
-    session: Session,
-    { allowEmpty = [], maxWait, prefix = [], quietTime }: FollowOptions,
-  ) {
+  constructor(session: Session, options: FollowOptions) {
+    refuseBeside(options, 'all', ['prefix']);
+    const { all = false, allowEmpty = [], maxWait, prefix = all ? [''] : [], quietTime } = options;
     if (session.isCurl || session.isJson)
       throw new UsageError(
         `${session.isCurl ? '--curl' : '--json'} has no effect here: leave it out`,

@@ -7,12 +7,14 @@ import { printable } from '../../process/terminal-text.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { shownKey } from '../keys/key-argument.ts';
+import { refuseBeside } from '../option-pairs.ts';
 import { refusedAt } from './entry.ts';
 import { isLeftover, variableOf } from './names.ts';
 import { readPrefixes } from './prefixes.ts';
 import { readSource, type Source, type SourceOptions, type Wanted } from './source.ts';
 
 export interface PlanOptions extends SourceOptions {
+  readonly all?: boolean;
   readonly prune?: boolean;
   readonly revision?: string;
 }
@@ -34,9 +36,11 @@ export interface Plan {
 
 export async function makePlan({
   args: [name = ''],
-  options,
+  options: given,
   session,
 }: Call<PlanOptions>): Promise<Plan> {
+  refuseBeside(given, 'all', ['prefix']);
+  const options = given.all === true ? { ...given, prefix: '' } : given;
   const { prune = false } = options;
   if (session.isCurl) throw new UsageError('--curl shows one request, and this needs several');
   if (prune && options.prefix === undefined)

@@ -14,6 +14,7 @@ import { explained } from './explained-refusal.ts';
 import { conditionsOf, fenceOf, type WriteOptions } from './write-options.ts';
 
 export interface DeleteOptions extends KeyOptions, WriteOptions {
+  readonly all?: boolean;
   readonly prefix?: string;
   readonly start?: string;
   readonly end?: string;
@@ -30,16 +31,17 @@ const STEP_GROWTH = 1.1;
 export async function del(call: Call<DeleteOptions>): Promise<void> {
   const { args, options } = call;
   const { end, prefix, start } = options;
-  const flag = (['prefix', 'start', 'end'] as const).find((name) => options[name] !== undefined);
+  const flag = (['all', 'prefix', 'start', 'end'] as const).find(
+    (name) => options[name] !== undefined,
+  );
   if (flag !== undefined) {
     if (args.length > 0) throw new UsageError(`give keys or --${flag}, not both`);
     refuseBeside(options, 'key64', [flag]);
     if (options.ifRevision !== undefined || options.ifAbsent === true) {
       throw new UsageError(`a condition needs a single key; --${flag} has none`);
     }
-    if (start === '')
-      throw new UsageError('--start: must not be empty; leave it out to begin with the first key');
-    return deleteRange(call, { prefix, start, end });
+    refuseBeside(options, 'all', ['prefix', 'start', 'end']);
+    return deleteRange(call, flag === 'all' ? { prefix: '' } : { prefix, start, end });
   }
   if (args.length === 0) throw new UsageError('the key is missing: give KEY..., or --prefix P');
   return args.length === 1 ? deleteOne(call, args[0] ?? '') : deleteSeveral(call);
@@ -105,14 +107,14 @@ function noteUndo({ context, endpoints, options, out }: Session, words: readonly
 }
 
 function flagsOf(options: object): readonly string[] {
-  const given = Object.entries(options).filter(([, value]) => value !== undefined);
+  const given = Object.entries(options).filter(([, value]) => value !== undefined && value !== '');
   return given.map(([name, value]) => `${flagOf(name)}=${value}`);
 }
 
 async function deleteRange(call: Call<DeleteOptions>, range: Range): Promise<void> {
   const { options, session } = call;
   const timeoutMs = session.hasDefaultTimeout ? RANGE_TIMEOUT_MS : session.timeoutMs;
-  const wanted = { all: range.prefix === '', fence: fenceOf(options.fence), timeoutMs };
+  const wanted = { all: options.all, fence: fenceOf(options.fence), timeoutMs };
   if (options.yes !== true && !session.isCurl) {
     const { count } = await session.read(({ kv }, given) => kv.count(range, given));
     if (count === 0) noteWildcard(call, 'del', range.prefix);

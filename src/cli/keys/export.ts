@@ -1,4 +1,5 @@
 /** `synod export`: one line of JSON for each key, which `synod import` reads. */
+import { UsageError } from '../../process/exit-status.ts';
 import { needWholeOutput } from '../../process/lost-output.ts';
 import type { SavedKeys } from '../backup/saved-keys.ts';
 import { orFromBackup } from './from-backup.ts';
@@ -17,6 +18,7 @@ async function printKeys(
   { args, options, session }: Call<ExportOptions>,
   saved?: SavedKeys,
 ): Promise<void> {
+  if (args[0] === '') throw new UsageError('PREFIX is empty: to export every key, leave it out');
   const [prefix = ''] = args;
   const { out } = session;
   const revision =

@@ -20,6 +20,17 @@ export function keyArgument(text: string | undefined, { key64 = false }: KeyOpti
   return text;
 }
 
+export interface PrefixOptions extends KeyOptions {
+  readonly all?: boolean;
+}
+
+/** An empty argument is refused, because it often comes from a variable that is not set. */
+export function prefixArgument(text: string | undefined, options: PrefixOptions): Key {
+  if (Boolean(text) === (options.all === true))
+    throw new UsageError('give either a PREFIX, or --all for the whole store');
+  return text ? keyArgument(text, options) : '';
+}
+
 /** The arguments that name a key on the command line: its text, or `--key64 BASE64URL`. */
 export function keyWords(text: string, { key64 = false }: KeyOptions): readonly string[] {
   return key64 ? ['--key64', text] : [text];

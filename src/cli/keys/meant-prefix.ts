@@ -40,8 +40,11 @@ function wordsOf({ program = [], session }: Typed, command: Command, prefix: str
   const options = Object.entries(session.options)
     .filter(([name]) => !DROPPED.has(name))
     .map(([name, value]) => (value === true ? flagOf(name) : `${flagOf(name)}=${value}`));
-  if (command === 'del' || command === 'watch')
-    return [`--prefix=${prefix}`, ...options, ...(program.length > 0 ? ['--', ...program] : [])];
+  if (command === 'del' || command === 'watch') {
+    const range = prefix === '' ? '--all' : `--prefix=${prefix}`;
+    return [range, ...options, ...(program.length > 0 ? ['--', ...program] : [])];
+  }
+  if (command === 'export' && prefix === '') return options;
   const flag = command === 'get' || command === 'history' ? ['--prefix'] : [];
   return [...flag, ...(prefix.startsWith('-') ? [...options, '--', prefix] : [prefix, ...options])];
 }

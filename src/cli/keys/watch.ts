@@ -16,6 +16,7 @@ import { failureOf } from '../session.ts';
 import { HistoryGone } from '../../client/errors.ts';
 
 export interface WatchOptions extends KeyOptions {
+  readonly all?: boolean;
   readonly prefix?: string;
   readonly start?: string;
   readonly end?: string;
@@ -59,12 +60,19 @@ async function* firstOf(changes: AsyncIterable<Change>, count: number): AsyncIte
 }
 
 async function* changesOf(call: Call<WatchOptions>): AsyncGenerator<Change, void, undefined> {
-  const { args, options, session } = call;
-  const { end, initial = false, prefix, start } = options;
+  const { args, options, program, session } = call;
+  refuseBeside(options, 'all', ['prefix', 'start', 'end', 'key64']);
+  if (program.length > 0 && (options.prefix === '' || options.start === '')) {
+    throw new UsageError(
+      `--${options.prefix === '' ? 'prefix' : 'start'} is empty: give it a value`,
+      'to run the command for every key of the cluster:  --all',
+    );
+  }
+  const { all = false, end, initial = false, prefix = all ? '' : undefined, start } = options;
   const isRange = (prefix ?? start ?? end) !== undefined;
   if (isRange !== (args[0] === undefined)) {
     throw new UsageError(
-      'give either a KEY or --prefix P; an empty prefix stands for every key',
+      'give either a KEY or --prefix P, or --all for every key',
       'for a range, give --start, --end or both',
     );
   }

@@ -42,7 +42,7 @@ export class StrictCommand extends Command {
   words: Words = { options: [], args: [], program: [], settings: [] };
   isStandalone = false;
   takesSettings = false;
-  /** Hints to print for particular unknown options or subcommands, keyed by the word. */
+  /** Hints to print for unknown options or subcommands, and for empty options such as `--prefix=`. */
   readonly advice = new Map<string, string>();
   /** Example lines at the end of the command's help. */
   examples: readonly string[] = [];

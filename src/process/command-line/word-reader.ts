@@ -153,7 +153,8 @@ class WordReader {
     const { isRepeatable, long = '', mayBeEmpty, required, variadic } = option;
     const values = this.#given.get(option) ?? [];
     if (value === '' && required && !mayBeEmpty) {
-      this.#refuse(`${long} is empty: give it a value, or leave it out`);
+      const advice = this.#command.advice.get(`${long}=`);
+      this.#refuse(`${long} is empty: give it a value, or leave it out`, advice);
     }
     if (values.includes(value) && !isRepeatable) return;
     if (values.length > 0 && !variadic && !isRepeatable) {

@@ -11,12 +11,12 @@ import type { SourceFlags } from '../../backup/source-options.ts';
 import type { Call } from '../../command-tree.ts';
 import { parseMoment } from '../../moment-argument.ts';
 import type { Session } from '../../session.ts';
-import { keyArgument, type KeyOptions } from '../key-argument.ts';
+import { prefixArgument, type PrefixOptions } from '../key-argument.ts';
 import { type PrefixRights, rightsOn } from './prefix-rights.ts';
 import { momentText, readerOf, type UndoRunOptions, runUndo } from './undo-run.ts';
 import { UndoneRevisions } from './undone-revisions.ts';
 
-export interface RollbackOptions extends UndoRunOptions, SourceFlags, KeyOptions {
+export interface RollbackOptions extends UndoRunOptions, SourceFlags, PrefixOptions {
   readonly from?: string;
 }
 
@@ -42,12 +42,12 @@ interface Target {
 const AUTHOR_SEARCH = { pages: 10, limit: 1000 };
 
 export async function rollback({
-  args: [text = ''],
+  args: [text],
   options,
   session,
 }: Call<RollbackOptions>): Promise<number> {
   const { dryRun = false, from, identity, overwriteLeased = false, to } = options;
-  const prefix = text === '' ? '' : keyArgument(text, options);
+  const prefix = prefixArgument(text, options);
   const read = readerOf(session);
   if (from === undefined && to === undefined)
     throw new UsageError('name the moment with --to, or a backup with --from');
@@ -61,7 +61,7 @@ export async function rollback({
   const { mayAttach, readsAll, writesAll } = await rightsOn(read, prefix);
   const isAllowed = readsAll && (writesAll || dryRun);
   const run = ({ earlier, noted, since, when }: Target, revision?: number): Promise<number> => {
-    const title = `Setting ${text === '' ? 'ALL keys' : `"${text}"`} back to ${when}`;
+    const title = `Setting ${prefix === '' ? 'ALL keys' : `"${text}"`} back to ${when}`;
     const undone = new UndoneRevisions();
     async function* steps(): AsyncIterable<Step> {
       yield* differences(earlier, itemsAt(session, prefix, revision), {
@@ -137,7 +137,7 @@ function beyondRights(prefix: Key): CommandError {
     EXIT.notAllowed,
     'not allowed: keys of this prefix are outside the rights of this token',
     [
-      `use a token with "write keys:${Buffer.from(prefix).toString()}", or name a prefix that this one may write:  synod access self`,
+      `use a token with "write keys${prefix === '' ? '' : ':'}${Buffer.from(prefix).toString()}", or name a prefix that this one may write:  synod access self`,
     ],
   );
 }

@@ -6,7 +6,7 @@ import type { Site } from './site.ts';
 
 const TTL = '8m';
 const OVERLAP = '90s';
-const RULES = { app: '--write keys: --write locks: --write leases', backup: '--write cluster' };
+const RULES = { app: '--write keys --write locks --write leases', backup: '--write cluster' };
 
 /** Returns the secret of a further token, which works at first, and which nobody renews. */
 export async function addTokens(site: Site): Promise<string> {
@@ -14,7 +14,7 @@ export async function addTokens(site: Site): Promise<string> {
     await site.synod(`access add ${name} ${rules} --ttl ${TTL} --output ${name}.token`);
   }
   await handOut(site);
-  const secret = await site.synod('access add forgotten --read keys: --ttl 1m');
+  const secret = await site.synod('access add forgotten --read keys --ttl 1m');
   await eventually('working token', () => isEverywhere('accepted', site, secret));
   return secret;
 }
