@@ -74,16 +74,21 @@ export class LeaseTimers {
     return this.#replaced(lease, undefined);
   }
 
-  /** Up to `limit` of the timers that have ended by `timeMs`, in no order. */
+  /** The earliest `limit` of the timers that have ended by `timeMs`, so that a backlog starves none. */
   due(timeMs: number, limit: number): readonly Timer[] {
-    const found: Timer[] = [];
+    let found: Timer[] = [];
+    let belowMs = timeMs + 1;
+    const earliest = (): Timer[] => found.toSorted((a, b) => a.untilMs - b.untilMs).slice(0, limit);
     const visit = (node: Node | undefined): void => {
-      if (node === undefined || node.nextMs > timeMs || found.length >= limit) return;
+      if (node === undefined || node.nextMs >= belowMs) return;
       node.children?.forEach(visit);
-      found.push(...timersOf(node).filter(({ untilMs }) => untilMs <= timeMs));
+      found.push(...timersOf(node).filter(({ untilMs }) => untilMs < belowMs));
+      if (found.length < 2 * limit) return;
+      found = earliest();
+      belowMs = found.at(-1)?.untilMs ?? 0;
     };
     visit(this.#root);
-    return found.slice(0, limit);
+    return earliest();
   }
 
   /** Up to `limit` timers after the first `skipped`, in an order that this version always has. */

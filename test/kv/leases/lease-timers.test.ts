@@ -41,7 +41,10 @@ test('the table behaves like a map, whatever the order of its changes', () => {
       expect(timers.nextMs).toBe(Math.min(...all.map(({ untilMs }) => untilMs)));
       const due = all.filter(({ untilMs }) => untilMs <= timeMs);
       expect(sorted(timers.due(timeMs, Infinity))).toEqual(due);
-      expect(timers.due(timeMs, page)).toHaveLength(Math.min(page, due.length));
+      const earliest = due.map(({ untilMs }) => untilMs).toSorted((a, b) => a - b);
+      expect(timers.due(timeMs, page).map(({ untilMs }) => untilMs)).toEqual(
+        earliest.slice(0, page),
+      );
       expect(timers.sum).toBe(after(all).sum);
     }),
   );
