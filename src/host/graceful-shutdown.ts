@@ -1,6 +1,7 @@
 /**
- * Shuts a replica down without disturbing its clients: it hands leadership to another replica, lets
- * pending requests finish, and writes the state to the disk. Only then does it stop.
+ * Shuts a replica down without disturbing its clients: it logs the cluster time, hands leadership
+ * to another replica, lets pending requests finish, and writes the state to the disk. Only then does
+ * it stop.
  */
 import type { ReplicaId } from '../paxos/ballot.ts';
 import { bestSuccessor } from '../replica/membership/successor-rules.ts';
@@ -89,6 +90,7 @@ export class GracefulShutdown {
   }
 
   start(): void {
+    this.#options.replica.leaderWrites.idleTime.saveBeforeStop();
     this.#stopHandingOver = handOver(this.#options, () => {
       this.#isHandedOver = true;
     });

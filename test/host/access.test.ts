@@ -163,7 +163,7 @@ function worldWith(ttlMs: number): CalmWorld {
 }
 
 describe('a token with a TTL', () => {
-  test('expires everywhere in an idle cluster, at the cost of one slot and no revision', () => {
+  test('expires everywhere in an idle cluster, at the cost of a slot a second and no revision', () => {
     const world = worldWith(3_000);
     const host = world.host(world.leader);
     const [slot, revision] = [host.highestApplied, host.revision];
@@ -178,7 +178,7 @@ describe('a token with a TTL', () => {
     world.runMs(1_000);
     expect(told.size).toBe(3);
     world.runMs(61_000);
-    expect([host.highestApplied, host.revision]).toEqual([slot + 1, revision]);
+    expect([host.highestApplied, host.revision]).toEqual([slot + 3, revision]);
     expect(outcomeOf(world, 1, put('a'), host.access().tokens.get(HASH))).toBe('forbidden');
   });
 

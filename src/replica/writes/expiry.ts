@@ -40,9 +40,9 @@ export class Expiry {
     this.#options = options;
   }
 
-  /** At the leader: whether a key or a lease may be yet to expire. */
-  get isWaiting(): boolean {
-    return Math.min(this.#nextMs, this.#options.store.timers.nextMs) < NEVER;
+  /** At the leader: the earliest cluster time at which a key or a lease may expire. */
+  get nextMs(): number {
+    return Math.min(this.#nextMs, this.#options.store.timers.nextMs);
   }
 
   /** Brings the next expiry time forward if the written system key schedules an earlier one. */
@@ -60,11 +60,11 @@ export class Expiry {
     const { role } = loop.core;
     if (this.#isBusy || role.name !== 'leader' || !isSame(store.ballot, role.ballot)) return;
     const timeMs = peekClusterTimeMs(loop.core, nowMs);
-    if (Math.min(this.#nextMs, store.timers.nextMs) > timeMs) return;
+    if (this.nextMs > timeMs) return;
     this.#isBusy = true;
     // Scan the expiry index from the next due time. This skips the entries already handled, and their
     // tombstones. Timers that have ended join them in the same form.
-    const range = duesFrom(Math.min(this.#nextMs, store.timers.nextMs));
+    const range = duesFrom(this.nextMs);
     const timers = store.timers.due(timeMs, MAX_EXPIRED + 1);
     const ended = timers.map(({ lease, untilMs }) => leaseDueKey(untilMs, lease));
     this.#nextMs = NEVER;

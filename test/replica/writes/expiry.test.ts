@@ -67,6 +67,57 @@ describe('an idle cluster', () => {
     expect(has(world, world.leader, 'a')).toBe(false);
   });
 
+  function closeAndCrash(world: CalmWorld, ids: readonly number[]): void {
+    let open = ids.length;
+    for (const id of ids) world.host(id).close(8_000, () => (open -= 1));
+    world.until(() => open === 0, 'the end of the replicas');
+    for (const id of ids) world.replica(id).crash();
+  }
+
+  test.each([
+    ['a sole replica stops', 1, (world: CalmWorld) => closeAndCrash(world, [1])],
+    ['all replicas stop at once', 3, (world: CalmWorld) => closeAndCrash(world, [1, 2, 3])],
+    [
+      'the followers stop before the leader',
+      3,
+      (world: CalmWorld) => {
+        for (const id of [...world.followers, world.leader]) closeAndCrash(world, [id]);
+      },
+    ],
+  ])('gives a key no time back when %s', (_, replicas, stop) => {
+    const world = new CalmWorld(replicas).start();
+    answer(world, world.leader, expiring('a', TTL_MS));
+    world.runMs(TTL_MS - 50_000);
+    stop(world);
+    world.start();
+    world.runMs(48_000);
+    expect(has(world, world.leader, 'a')).toBe(true);
+    world.runMs(2_500);
+    expect(has(world, world.leader, 'a')).toBe(false);
+  });
+
+  test('ends a lease of 15 s although all replicas crash every 10 s', () => {
+    const world = new CalmWorld(3).start();
+    answer(world, world.leader, { type: 'leaseGrant', ttlMs: 15_000, lease: 7 });
+    world.runMs(10_000);
+    for (const replica of world.replicas) replica.crash();
+    world.start();
+    world.runMs(7_000);
+    expect(world.store(world.leader).timers.size).toBe(0);
+  });
+
+  test('writes only the renewals of a lease that is renewed after each third of its TTL', () => {
+    const world = new CalmWorld(3).start();
+    world.runMs(60_000);
+    answer(world, world.leader, { type: 'leaseGrant', ttlMs: 9_000, lease: 7 });
+    const before = world.store(world.leader).appliedUpTo;
+    for (let renewals = 0; renewals < 10; renewals += 1) {
+      world.runMs(3_000);
+      answer(world, world.leader, { type: 'leaseRenew', lease: 7 });
+    }
+    expect(world.store(world.leader).appliedUpTo).toBe(before + 10);
+  });
+
   test('writes nothing once nothing is left to expire', () => {
     const world = new CalmWorld(3).start();
     answer(world, world.leader, expiring('a', 300));
