@@ -93,8 +93,7 @@ export function replicaLine(event: ReplicaEvent): LogLine {
     }
     case 'historyCut': {
       const { cause, oldestRevision } = event;
-      const why = cause === 'defragment' ? 'to defragment' : `because the ${cause} is filling up`;
-      const text = `discarding the history below revision ${oldestRevision} early, ${why}; older reads and watches fail as compacted`;
+      const text = `discarding the history below revision ${oldestRevision} early, because the ${cause} is filling up; older reads and watches fail as compacted`;
       return { level: 'warn', fields: { cause, oldestRevision }, text };
     }
     case 'logLetGo':

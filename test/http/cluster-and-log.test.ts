@@ -2,8 +2,11 @@ import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } fro
 import { configSchema } from '../../src/config/settings-schema.ts';
 import { DEFAULT_HTTP_LIMITS } from '../../src/http/limits.ts';
 import { notice } from '../../src/notices/notice.ts';
+import { settle } from '../storage/engine/engines.ts';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
 import { call } from './raw-client.ts';
+
+const JSON_BODY = { 'Content-Type': 'application/json' };
 
 let http: HttpFixture;
 
@@ -187,6 +190,37 @@ const TRANSACTION = {
     { op: 'get', key: 'n' },
   ],
 };
+
+test.each([
+  [
+    'a client compacts it',
+    (own: HttpFixture) =>
+      call(own.port, 'POST', '/v1/compact', { body: '{"revision":3}', headers: JSON_BODY }),
+  ],
+  ['a limit cuts it', (own: HttpFixture) => own.replica.log.discardHistory(3)],
+])('the log shows no value from before the history, once %s', async (_, cut) => {
+  const own = await startHttp();
+  onTestFinished(() => own.server.close());
+  const body = JSON.stringify({
+    if: [{ key: 'a', value: 'S3CRET' }],
+    then: [{ op: 'put', key: 'b', value: 'S3CRET' }],
+  });
+  const log = async () => (await call(own.port, 'GET', '/v1/log')).body;
+  await call(own.port, 'PUT', '/v1/kv/a', { body: 'S3CRET' });
+  await call(own.port, 'POST', '/v1/txn', { body, headers: JSON_BODY });
+  await call(own.port, 'DELETE', '/v1/kv?prefix=&all');
+  expect((await log()).match(/S3CRET/g)).toHaveLength(3);
+  await cut(own);
+  expect(await log()).not.toContain('S3CRET');
+  await settle(own.replica.store);
+  own.replica.timeMs += 1_000;
+  await call(own.port, 'PUT', '/v1/kv/a', { body: 'later' });
+  expect(await log()).not.toContain('S3CRET');
+  expect(await log()).toContain('"key":"a","value":"later"');
+  expect(JSON.parse((await call(own.port, 'GET', '/v1/log/1')).body)).toMatchObject({
+    command: { commands: [{ op: 'put', key: 'a', valueCompacted: true }] },
+  });
+});
 
 test('shows the commands of every operation in the log', async () => {
   const own = await startHttp();

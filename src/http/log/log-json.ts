@@ -24,6 +24,7 @@ import type {
 } from '../../kv/transactions/transaction.ts';
 import { END_OF_KEYS } from '../../kv/system-records.ts';
 import type { Key } from '../../kv/key.ts';
+import { isSame } from '../../paxos/ballot.ts';
 import { unreachable } from '../../runtime/assert.ts';
 import { jsonBytesField, jsonKeyField, jsonOfUtf8 } from '../request/key-encoding.ts';
 import { formatDuration } from '../request/numbers-and-durations.ts';
@@ -73,18 +74,28 @@ function jsonLeaseOperation(operation: LeaseOperation): string {
   }
 }
 
-/** Serializes a log entry, hiding commands on anything that `rules` do not allow reading. */
-export function jsonLogEntry(entry: LogEntry, rules: Rules | undefined): Texts {
+/** What a caller may see of the log. */
+export interface LogView {
+  /** Commands on anything that these do not allow reading are hidden. */
+  readonly rules: Rules | undefined;
+  /** The cluster time up to which the history is gone, if any of it is. Values end with it. */
+  readonly compactedMs: number | undefined;
+}
+
+const NO_VALUE = '"valueCompacted":true';
+
+export function jsonLogEntry(entry: LogEntry, view: LogView): Texts {
   const { round, leader } = entry.ballot;
   return [
     `{"slot":${entry.slot},"epoch":${entry.epoch},`,
     `"ballot":{"round":${round},"leader":${leader}},"state":"${entry.state}","command":`,
-    jsonCommand(entry, rules),
+    jsonCommand(entry, view),
     `,"acceptedBy":[${entry.acceptedBy.join(',')}]}`,
   ];
 }
 
-function jsonCommand({ command }: LogEntry, rules: Rules | undefined): Texts {
+function jsonCommand(entry: LogEntry, { compactedMs, rules }: LogView): Texts {
+  const { command } = entry;
   switch (command.type) {
     case 'noop': {
       const { round, leader } = command.ballot;
@@ -98,17 +109,20 @@ function jsonCommand({ command }: LogEntry, rules: Rules | undefined): Texts {
       return `{"type":"stop","timeMs":${timeMs},"membership":${JSON.stringify(membership)},"commands":[]}`;
     }
     case 'batch': {
+      const ballot = ballotOfBatch(command.bytes);
+      // A batch that a later leader inherited may bear a time that is ahead of its successors'.
+      const isInherited = ballot !== undefined && !isSame(ballot, entry.ballot);
+      const hasValues = compactedMs === undefined || (command.timeMs > compactedMs && !isInherited);
       const commands = withCommas(decodeBatch(command.bytes), (bytes) => {
         const { by, id, idempotency, operation } = decodeCommand(bytes);
         const isHidden = rules !== undefined && !maySee(rules, operation);
         if (isHidden) return `{"id":"${id}","op":"hidden"}`;
         return [
           `{"id":"${id}",`,
-          jsonOperationFields(operation),
+          jsonOperationFields(operation, hasValues),
           `${jsonIdempotency(idempotency, by, rules)}}`,
         ];
       });
-      const ballot = ballotOfBatch(command.bytes);
       const ballotField = ballot === undefined ? '' : `"ballot":${JSON.stringify(ballot)},`;
       return [
         `{"type":"batch","timeMs":${command.timeMs},${ballotField}"commands":[`,
@@ -121,13 +135,13 @@ function jsonCommand({ command }: LogEntry, rules: Rules | undefined): Texts {
   }
 }
 
-function jsonOperationFields(operation: Operation): Texts {
+function jsonOperationFields(operation: Operation, hasValues: boolean): Texts {
   if (isLeaseOperation(operation)) return jsonLeaseOperation(operation);
   switch (operation.type) {
     case 'put':
       return [
         `"op":"put",${jsonKeyField(operation.key)},`,
-        valueTexts(operation.value),
+        hasValues ? valueTexts(operation.value) : NO_VALUE,
         `,"contentType":${JSON.stringify(operation.contentType)}${jsonLifetime(operation.lifetime)}`,
         jsonCondition(operation.condition),
         jsonWantsPrev(operation),
@@ -145,7 +159,7 @@ function jsonOperationFields(operation: Operation): Texts {
         jsonCondition(operation.condition)
       );
     case 'transaction':
-      return jsonTransaction(operation);
+      return jsonTransaction(operation, hasValues);
     case 'compact':
       return `"op":"compact","revision":${operation.revision}${operation.raises ? ',"raise":true' : ''}`;
     case 'quotaSet':
@@ -177,17 +191,20 @@ function jsonAccessOperation(operation: AccessOperation): string {
   return `${op},"token":"${operation.name}"`;
 }
 
-function jsonTransaction({ guards, otherwise, whenMet }: Transaction): Texts {
-  const last = otherwise === undefined ? '' : [',"else":[', withCommas(otherwise, jsonAction), ']'];
-  const actions = withCommas(whenMet, jsonAction);
-  return ['"op":"txn","if":[', withCommas(guards, jsonGuard), '],"then":[', actions, ']', last];
+function jsonTransaction({ guards, otherwise, whenMet }: Transaction, hasValues: boolean): Texts {
+  const branch = (actions: readonly Action[]): Texts =>
+    withCommas(actions, (action) => jsonAction(action, hasValues));
+  const last = otherwise === undefined ? '' : [',"else":[', branch(otherwise), ']'];
+  const conditions = withCommas(guards, (guard) => jsonGuard(guard, hasValues));
+  return ['"op":"txn","if":[', conditions, '],"then":[', branch(whenMet), ']', last];
 }
 
-function jsonGuard(guard: Guard): string {
+function jsonGuard(guard: Guard, hasValues: boolean): string {
   const { end, key } = guard;
   const keys = end === undefined ? jsonKeyField(key) : jsonRange(key, end);
   if (guard.type === 'exists') return `{${keys},"exists":${guard.operand}}`;
-  return `{${keys},${jsonOperand(guard)},"op":"${guard.comparison}"}`;
+  const operand = guard.type === 'value' && !hasValues ? NO_VALUE : jsonOperand(guard);
+  return `{${keys},${operand},"op":"${guard.comparison}"}`;
 }
 
 function jsonOperand(guard: Exclude<Guard, { readonly type: 'exists' }>): string {
@@ -201,10 +218,10 @@ function jsonRange(start: Key, end: Key = END_OF_KEYS): string {
   return jsonBytesField('start', start) + bound;
 }
 
-function jsonAction(action: Action): Texts {
+function jsonAction(action: Action, hasValues: boolean): Texts {
   switch (action.type) {
     case 'put':
-      return jsonPutAction(action);
+      return jsonPutAction(action, hasValues);
     case 'delete':
       return `{"op":"delete",${jsonKeyField(action.key)}${jsonWantsPrev(action)}}`;
     case 'get':
@@ -218,17 +235,18 @@ function jsonAction(action: Action): Texts {
     case 'increment':
       return `{"op":"incr",${jsonKeyField(action.key)},"incr":${action.by}}`;
     case 'transaction':
-      return ['{', jsonTransaction(action), '}'];
+      return ['{', jsonTransaction(action, hasValues), '}'];
     default:
       return unreachable(action);
   }
 }
 
-function jsonPutAction(put: PutAction): string {
+function jsonPutAction(put: PutAction, hasValues: boolean): string {
+  const value = hasValues ? jsonValueFields(put.value) : NO_VALUE;
   const content =
     put.keepValue === true
       ? '"keepValue":true'
-      : `${jsonValueFields(put.value)},"contentType":${JSON.stringify(put.contentType)}`;
+      : `${value},"contentType":${JSON.stringify(put.contentType)}`;
   const lifetime = put.keepLifetime === true ? ',"keepLifetime":true' : jsonLifetime(put.lifetime);
   return `{"op":"put",${jsonKeyField(put.key)},${content}${lifetime}${jsonWantsPrev(put)}}`;
 }

@@ -12,7 +12,7 @@ import { quoteBytes } from '../request/quoting.ts';
 import { logEntrySchema, logPageSchema } from './schemas.ts';
 import { respondInPieces, readPageWhenRoom } from '../response/backpressure.ts';
 import { withCommas } from '../response/json-pieces.ts';
-import { jsonLogEntry } from './log-json.ts';
+import { jsonLogEntry, type LogView } from './log-json.ts';
 import {
   jsonResponse,
   LOCAL_READ_PROBLEMS,
@@ -89,8 +89,8 @@ function serveLog(exchange: HttpExchange): void {
   readLog(exchange, { ...range, to }, (entries) => {
     const last = entries.at(-1)?.slot;
     const next = last !== undefined && last < range.to ? last + 1 : null;
-    const rules = exchange.caller.rules;
-    const items = withCommas(entries, (entry) => jsonLogEntry(entry, rules));
+    const view = viewOf(exchange);
+    const items = withCommas(entries, (entry) => jsonLogEntry(entry, view));
     respondInPieces(exchange, exchange.context.replica.revision, [
       '{"items":[',
       items,
@@ -100,7 +100,7 @@ function serveLog(exchange: HttpExchange): void {
 }
 
 function serveSlot(exchange: HttpExchange): void {
-  const { caller, target, context } = exchange;
+  const { target, context } = exchange;
   parseQuery(exchange, SLOT.query);
   const slot = parseSlot(target.rest);
   expectNoBody(exchange);
@@ -111,9 +111,16 @@ function serveSlot(exchange: HttpExchange): void {
         new Problem('slot_not_found', `this replica has accepted nothing in slot ${slot}`),
       );
     } else {
-      respondInPieces(exchange, context.replica.revision, jsonLogEntry(entry, caller.rules));
+      respondInPieces(exchange, context.replica.revision, jsonLogEntry(entry, viewOf(exchange)));
     }
   });
+}
+
+function viewOf({ caller: { rules }, context }: HttpExchange): LogView {
+  const { store } = context.replica;
+  if (store === undefined) return { rules, compactedMs: Infinity };
+  const { oldestRevision, timeline } = store;
+  return { rules, compactedMs: oldestRevision > 0 ? timeline.madeByMs(oldestRevision) : undefined };
 }
 
 function parseSlot(rest: string): Slot {

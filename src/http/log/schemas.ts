@@ -29,7 +29,9 @@ const membership = z.object({
 
 const logged = z
   .looseObject({ ...KEY_SHAPE, id: z.string(), op: z.string() })
-  .describe('one command of a client: `op` and its arguments');
+  .describe(
+    'one command of a client: `op` and its arguments. Once the history no longer reaches back to it, `valueCompacted` stands for each value',
+  );
 
 const timeMs = z.int().describe('cluster time');
 

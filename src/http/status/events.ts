@@ -64,7 +64,7 @@ const EVENTS = [
   event(['cutDamaged', 'logHeld'], { slot }),
   event(['logLetGo'], {}),
   event(['historyCut'], {
-    cause: z.enum(['disk', 'memory', 'defragment']),
+    cause: z.enum(['disk', 'memory']),
     oldestRevision: z.int().nonnegative(),
   }),
 ] as const;

@@ -81,7 +81,8 @@ export class History implements Timeline {
   oldestRevision: number;
   /** History up to this revision is to be discarded, regardless of the retention limits. */
   #discarded = 0;
-  #discardedFor: HistoryCutCause = 'defragment';
+  /** Absent if clients have compacted that history. */
+  #discardedFor: HistoryCutCause | undefined;
   #cut: StoredCut | undefined;
 
   constructor(limits: SpanLimits, spans: RevisionSpan[], oldestRevision: number, cut?: StoredCut) {
@@ -119,7 +120,7 @@ export class History implements Timeline {
   }
 
   /** Schedules history up to `revision` to be discarded. Returns false if that changes nothing. */
-  discardUpTo(revision: number, cause: HistoryCutCause = 'defragment'): boolean {
+  discardUpTo(revision: number, cause?: HistoryCutCause): boolean {
     if (revision <= Math.max(this.#discarded, this.oldestRevision)) return false;
     this.#discarded = revision;
     this.#discardedFor = cause;
@@ -180,6 +181,12 @@ export class History implements Timeline {
   wallMsOf(revision: number): number | undefined {
     if (revision <= this.oldestRevision) return undefined;
     return this.spanAfter(revision - 1, 0)?.wallMs || undefined;
+  }
+
+  madeByMs(revision: number): number {
+    const expired = this.#expired;
+    if (expired !== undefined && revision <= expired.revision) return expired.timeMs;
+    return this.spanAfter(revision - 1, 0)?.timeMs ?? Infinity;
   }
 
   revisionsAt(wallMs: number, now?: ClockReading): readonly DatedRevision[] {
@@ -273,7 +280,7 @@ export class History implements Timeline {
     if (span === undefined || now.timeMs - span.timeMs >= historyMs / 2) return undefined;
     const limit = revision <= now.revision - historyRevisions ? 'historyRevisions' : 'historyBytes';
     const cause = revision <= this.#discarded ? this.#discardedFor : limit;
-    if (cause === 'defragment' || revision <= now.compactedRevision) return undefined;
+    if (cause === undefined || revision <= now.compactedRevision) return undefined;
     return { cause, revision, wallMs: span.wallMs };
   }
 

@@ -1,7 +1,8 @@
 /**
  * The engine's policy for reclaiming space. Normally it keeps its whole history and tolerates
- * segments that are half garbage. When disk or memory is low, and during a defragmentation, it
- * shortens the history and cleans segments more aggressively.
+ * segments that are half garbage. When disk or memory is low, it shortens the history and cleans
+ * segments more aggressively. A defragmentation cleans in the same way, but discards only history
+ * that clients have compacted.
  */
 import type { KeyRange } from '../../kv/key-range.ts';
 import { END_OF_KEYS } from '../../kv/system-records.ts';
@@ -13,7 +14,7 @@ import type {
   HistoryCutCause,
   SpaceReclaimer,
 } from '../state/space-reclaimer.ts';
-import { COMPACTED_MS, SMALL_HISTORY_BYTES } from '../state/state-options.ts';
+import { COMPACTED_MS } from '../state/state-options.ts';
 import type { State } from '../state/state.ts';
 import type { Contents } from './contents.ts';
 import type { Flusher } from './flusher.ts';
@@ -22,10 +23,7 @@ import { garbageOf, neededBelow, type Segment } from './segments.ts';
 /** Minimum garbage ratio to clean a segment when disk space is low. Bounds write amplification. */
 const SHORTAGE_GARBAGE_SHARE = 1 / 8;
 const SEVERE_GARBAGE_SHARE = 1 / 64;
-/**
- * Fraction of the total garbage that a defragmentation may leave in mostly live segments. It may
- * leave as much again in segments that the history still needs.
- */
+/** Fraction of the total garbage that a defragmentation may leave in mostly live segments. */
 const LEFT_SHARE = 1 / 8;
 /** Time for open watches to report a change before a defragmentation discards it. */
 const DEFRAGMENT_HISTORY_MS = 1_000;
@@ -40,9 +38,6 @@ interface Defragmentation {
   /** Segments from this offset on were created after the defragmentation was requested. */
   readonly end: number;
   readonly minGarbageShare: number;
-  /** Defragmentation discards uncompacted history only if it pins more garbage than this. */
-  readonly maxPinnedBytes: number;
-  cutsHistory: boolean;
 }
 
 export class Reclaimer implements SpaceReclaimer {
@@ -88,8 +83,6 @@ export class Reclaimer implements SpaceReclaimer {
     this.#defragmentation = {
       end: segments.open?.offset ?? segments.end,
       minGarbageShare: leftBytes / Math.max(1, bytes),
-      maxPinnedBytes: Math.max(leftBytes, SMALL_HISTORY_BYTES),
-      cutsHistory: this.#defragmentation?.cutsHistory ?? false,
     };
     this.#waiters.add(done);
     return () => void this.#waiters.delete(done);
@@ -121,11 +114,9 @@ export class Reclaimer implements SpaceReclaimer {
     while (nowMs - (this.#samples[1]?.atMs ?? nowMs) >= COMPACTED_MS) this.#samples.shift();
     const forDisk = this.#targetsOfShortage(shortage);
     const forRequest = this.#targetsOfDefragmentation();
-    const cutsForRequest = this.#defragmentation?.cutsHistory === true;
     const cuts = [
       this.#cut('disk', forDisk.length > 0 ? shortage?.historyMs : undefined),
       this.#cut('memory', index.size > index.live ? this.#memoryHistoryMs : undefined),
-      this.#cut('defragment', cutsForRequest ? DEFRAGMENT_HISTORY_MS : undefined),
     ];
     const isDefragmenting = forRequest.length > 0;
     const isUrgent = shortage !== undefined || isDefragmenting;
@@ -164,8 +155,7 @@ export class Reclaimer implements SpaceReclaimer {
     const compacted = compactedRevision - Number(gain < this.#minGarbageBytes);
     history.discardUpTo(Math.min(compacted, this.#revisionBefore(DEFRAGMENT_HISTORY_MS)));
     const floor = Math.max(compacted, history.oldestRevision);
-    job.cutsHistory ||= pinnedAbove(floor) > job.maxPinnedBytes;
-    return job.cutsHistory ? sparse : sparse.filter((segment) => neededBelow(segment) <= floor);
+    return sparse.filter((segment) => neededBelow(segment) <= floor);
   }
 
   /** Whether lack of disk space is all that prevents cleaning these segments. */

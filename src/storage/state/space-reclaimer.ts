@@ -19,7 +19,7 @@ export interface DiskShortage {
   readonly isSevere: boolean;
 }
 
-export type HistoryCutCause = 'disk' | 'memory' | 'defragment';
+export type HistoryCutCause = 'disk' | 'memory';
 
 /** Reports that history was discarded early, before reaching its retention limits. */
 export interface HistoryCut {

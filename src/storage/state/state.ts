@@ -56,6 +56,8 @@ export interface Timeline {
   /** The latest one since the state was opened. */
   readonly earlyCut?: EarlyCut | undefined;
   wallMsOf(revision: number): number | undefined;
+  /** A cluster time by which the revision had been made. Infinity if none is known. */
+  madeByMs(revision: number): number;
   /**
    * The revisions that may have been current while a leader's clock showed `wallMs`, oldest first.
    * There are several only if a clock went back. One that is undated or gone has a `wallMs` of 0.

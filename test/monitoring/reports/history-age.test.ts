@@ -5,10 +5,7 @@ import { History } from '../../../src/storage/engine/history.ts';
 const HOUR_MS = 3_600_000;
 
 /** Ten changes of 100 bytes, an hour apart. The last was made `idleHours` ago. */
-function warningsAfter(
-  { limits = {}, compactedRevision = 0, idleHours = 0 },
-  cause?: 'disk' | 'defragment',
-) {
+function warningsAfter({ limits = {}, compactedRevision = 0, idleHours = 0 }, cause?: 'disk') {
   const spans = Array.from({ length: 10 }, (_, at) => {
     const times = { timeMs: at * HOUR_MS, wallMs: Date.now() - (9 - at + idleHours) * HOUR_MS };
     return { offset: at, length: 1, revision: at + 1, superseded: 100, ...times };
@@ -30,6 +27,5 @@ test('a history that is cut below half of historyMs names the limit', () => {
 test('nothing warns of a small cut, one that was asked for, or one that is long past', () => {
   expect(warningsAfter({ limits: { historyBytes: 500 } })).toEqual([]);
   expect(warningsAfter({ compactedRevision: 9 })).toEqual([]);
-  expect(warningsAfter({}, 'defragment')).toEqual([]);
   expect(warningsAfter({ limits: { historyBytes: 300 }, idleHours: 2 })).toEqual([]);
 });

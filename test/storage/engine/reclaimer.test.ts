@@ -86,9 +86,14 @@ class Volume {
 describe('an open backup', () => {
   it.each<[string, (volume: Volume) => Promise<unknown>]>([
     ['a full disk', (volume) => volume.run(60_000, SEVERE)],
-    ['a defragmentation', (volume) => volume.defragment()],
+    [
+      'a defragmentation after a compaction',
+      (volume) => {
+        vi.spyOn(volume.store, 'compactedRevision', 'get').mockReturnValue(volume.store.revision);
+        return volume.defragment();
+      },
+    ],
   ])('stays whole when %s cuts the history', async (_, cut) => {
-    // A defragmentation spares a small history.
     const volume = await Volume.filled(50_000);
     const { store } = volume;
     const openView = () => store.openView(undefined, 'items') ?? assert.fail('no view');
@@ -184,19 +189,12 @@ describe('a defragmentation', () => {
     expect(volume.cuts).toEqual([]);
   });
 
-  it('keeps a small history that was not compacted', async () => {
-    const volume = await Volume.filled();
-    volume.deleteTenants(8);
-    expect(await volume.defragment()).toEqual(['done']);
-    expect(volume.store.oldestRevision).toBe(0);
-  });
-
-  it('discards history that pins more than 16 MiB, and reports it', async () => {
+  it('keeps history that was not compacted, however much space it takes', async () => {
     const volume = await Volume.filled(65_000);
-    const freedShare = volume.deleteTenants(14);
+    volume.deleteTenants(14);
     expect(await volume.defragment()).toEqual(['done']);
-    expect(freedShare()).toBeGreaterThan(0.75);
-    expect(volume.cuts).toEqual([{ cause: 'defragment', oldestRevision: KEYS + 1 }]);
+    await volume.run(10_000);
+    expect([volume.store.oldestRevision, volume.cuts]).toEqual([0, []]);
   });
 
   it('tells waiting callers that the replica has stopped', async () => {
