@@ -1,24 +1,16 @@
 /** Defaults and addresses derived from the etcd port's settings. */
 import type { Config } from './settings-schema.ts';
 
-/**
- * Defaults that suit Kubernetes: its objects can reach 1.5 MiB, and every 5 minutes it compacts
- * history that is more than 5 minutes old.
- */
-const DEFAULTS = { limits: { valueBytes: 1_572_864 }, timing: { historyMs: 900_000 } };
+/** Kubernetes' objects can reach 1.5 MiB. */
+const VALUE_BYTES = 1_572_864;
 
 /** If the etcd port is enabled, applies its defaults to settings that the operator left unset. */
 export function withEtcdDefaults(
   config: Config,
   isGiven: (path: readonly string[]) => boolean,
 ): Config {
-  const { limits, listen, timing } = config;
-  if (listen.etcd.port === undefined) return config;
-  return {
-    ...config,
-    limits: isGiven(['limits', 'valueBytes']) ? limits : { ...limits, ...DEFAULTS.limits },
-    timing: isGiven(['timing', 'historyMs']) ? timing : { ...timing, ...DEFAULTS.timing },
-  };
+  if (config.listen.etcd.port === undefined || isGiven(['limits', 'valueBytes'])) return config;
+  return { ...config, limits: { ...config.limits, valueBytes: VALUE_BYTES } };
 }
 
 /** The etcd port's listen address, or `undefined` if the port is off. */

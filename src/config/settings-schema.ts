@@ -9,6 +9,7 @@ import { LOG_LEVELS } from './log-levels.ts';
 import { clientUrlProblem, peerUrlProblem } from './member-url.ts';
 import { MAX_TRANSACTION_PARTS } from '../kv/transactions/transaction.ts';
 import { ETCD_TXN_OPERATIONS, ETCD_VERSION } from './etcd-defaults.ts';
+import { UNDO_HISTORY } from './undo-history.ts';
 
 /** Maximum members, to keep elections and the member table small. Paxos has no such limit. */
 const MAX_MEMBERS = 9;
@@ -214,11 +215,10 @@ const timingSchema = z.strictObject({
   historyMs: z
     .int()
     .min(1000)
-    .default(300_000)
+    .default(UNDO_HISTORY.timing.historyMs)
     .describe(
       'how long old revisions are kept, in cluster time; a revision is removed once it exceeds ' +
-        'historyMs, limits.historyRevisions or limits.historyBytes; with listen.etcd.port the ' +
-        'default is 900000',
+        'historyMs, limits.historyRevisions or limits.historyBytes',
     ),
   logAgeMs: z
     .int()
@@ -293,7 +293,7 @@ const limitsSchema = z.strictObject({
   historyRevisions: z
     .int()
     .min(0)
-    .default(10_000_000)
+    .default(UNDO_HISTORY.limits.historyRevisions)
     .describe('how many old revisions are kept; see timing.historyMs'),
   historyBytes: z
     .int()

@@ -74,7 +74,7 @@ describe('the etcd port', () => {
 
   test('changes two defaults, but nothing that is given', () => {
     const { config } = accepted({ argv });
-    expect([config.limits.valueBytes, config.timing.historyMs]).toEqual([1_572_864, 900_000]);
+    expect([config.limits.valueBytes, config.timing.historyMs]).toEqual([1_572_864, 86_400_000]);
     const file = { ...GOOD, limits: { valueBytes: 1_048_576 } };
     const given = accepted({ argv, file, env: { SYNOD_TIMING_HISTORY_MS: '300000' } }).config;
     expect([given.limits.valueBytes, given.timing.historyMs]).toEqual([1_048_576, 300_000]);

@@ -26,7 +26,6 @@ import {
   writeFileSync,
 } from 'node:fs';
 import path from 'node:path';
-import { UNDO_HISTORY } from '../../config/undo-history.ts';
 import { fileURLToPath } from 'node:url';
 import { z } from 'zod';
 import type { CalledAs } from '../called-as.ts';
@@ -172,7 +171,7 @@ export function prepareFolder(folder: string, shape: ClusterShape, adminTokenFil
   const addresses = addressesOf(shape);
   for (const address of addresses) {
     const plan = planOf(folder, address);
-    writeConfig(plan, addresses, { secretFile, settings: { ...UNDO_HISTORY, adminTokenFile } });
+    writeConfig(plan, addresses, { secretFile, settings: { adminTokenFile } });
     rmSync(plan.logFile, { force: true });
   }
 }

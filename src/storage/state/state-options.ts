@@ -1,4 +1,5 @@
 /** The settings of a state, and their defaults. */
+import { UNDO_HISTORY } from '../../config/undo-history.ts';
 
 export interface StateOptions {
   /** Memory for cached items, not counting changes that are not flushed yet. */
@@ -17,8 +18,8 @@ export function withDefaults(options: StateOptions): Required<StateOptions> {
   return {
     // The default cache holds 100,000 items of 256 bytes.
     cacheBytes: options.cacheBytes ?? 48 * 1024 * 1024,
-    historyMs: options.historyMs ?? 5 * 60 * 1000,
-    historyRevisions: options.historyRevisions ?? 10_000_000,
+    historyMs: options.historyMs ?? UNDO_HISTORY.timing.historyMs,
+    historyRevisions: options.historyRevisions ?? UNDO_HISTORY.limits.historyRevisions,
     historyBytes: options.historyBytes ?? 1024 * 1024 * 1024,
     joinedWrites: options.joinedWrites ?? 1_000,
   };
