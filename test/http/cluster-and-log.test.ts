@@ -201,10 +201,8 @@ test.each([
 ])('the log shows no value from before the history, once %s', async (_, cut) => {
   const own = await startHttp();
   onTestFinished(() => own.server.close());
-  const body = JSON.stringify({
-    if: [{ key: 'a', value: 'S3CRET' }],
-    then: [{ op: 'put', key: 'b', value: 'S3CRET' }],
-  });
+  const body = `{"if": [{"key": "a", "value": "S3CRET"}],
+    "then": [{"op": "put", "key": "b", "value": "S3CRET"}]}`;
   const log = async () => (await call(own.port, 'GET', '/v1/log')).body;
   await call(own.port, 'PUT', '/v1/kv/a', { body: 'S3CRET' });
   await call(own.port, 'POST', '/v1/txn', { body, headers: JSON_BODY });

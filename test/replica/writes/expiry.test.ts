@@ -35,6 +35,13 @@ function cutOff(world: CalmWorld, id: number): void {
   world.network.cut(others.flatMap((other) => [[id, other] as const, [other, id] as const]));
 }
 
+function closeAndCrash(world: CalmWorld, ids: readonly number[]): void {
+  let open = ids.length;
+  for (const id of ids) world.host(id).close(8_000, () => (open -= 1));
+  world.until(() => open === 0, 'the end of the replicas');
+  for (const id of ids) world.replica(id).crash();
+}
+
 describe('an idle cluster', () => {
   const TTL_MS = 200_000;
 
@@ -66,13 +73,6 @@ describe('an idle cluster', () => {
     world.runMs(60_000);
     expect(has(world, world.leader, 'a')).toBe(false);
   });
-
-  function closeAndCrash(world: CalmWorld, ids: readonly number[]): void {
-    let open = ids.length;
-    for (const id of ids) world.host(id).close(8_000, () => (open -= 1));
-    world.until(() => open === 0, 'the end of the replicas');
-    for (const id of ids) world.replica(id).crash();
-  }
 
   test.each([
     ['a sole replica stops', 1, (world: CalmWorld) => closeAndCrash(world, [1])],
