@@ -2,16 +2,19 @@
 # Installs a folder from `synod init` on this machine, and starts its replica under systemd. Run it
 # again to install new certificates, a new secret or a changed configuration.
 #
-#   sudo sh FOLDER/install.sh [--restore] [PACKED_FILE]
+#   sudo sh FOLDER/install.sh [--restore] [--force] [PACKED_FILE]
 #
 # Given a file of `npm run package`, with or without its own Node, it also installs Synod: it unpacks
 # the file beside the running version, checks the configuration with it, and then switches the link
 # /opt/synod/current. It restarts a running replica for a new version, setting, admin token or unit;
 # certificates and the secret only need a reload.
+# If the replica then fails to serve as it did before, it puts the former files back, and fails.
+# It restarts no replica that the cluster needs for its majority, unless you add --force.
 # If the running cluster is too old for a rolling upgrade, it changes nothing, and names the two ways.
 # With --restore, it replaces the replica's data by what `synod init --restore` put in the folder.
 # After a power cut at any point, the old or the new version starts: run it again to complete it.
 set -eu
+script_version=0.9.0
 # Make installed files readable by the service, and restore directories that sudo may drop from PATH.
 umask 022
 PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/sbin
@@ -109,21 +112,22 @@ put_pair() {
   put "$1/replica.crt" "$2/replica.crt"
 }
 
-# Replaces the certificate and its key in one step. Meanwhile they are links through one more link.
+# Replaces the certificate and its key by those in $1, in one step.
+# Meanwhile they are links through one more link.
 replace_pair() {
   pair=/etc/synod/.replacing
-  if [ -s /etc/synod/replica.key ] && [ -s /etc/synod/replica.crt ] && ! is_installed replica.key; then
+  if [ -s /etc/synod/replica.key ] && [ -s /etc/synod/replica.crt ] && ! cmp -s "$1/replica.key" /etc/synod/replica.key; then
     # An interrupted run may have left them as links.
     put_pair /etc/synod /etc/synod
     rm -rf $pair
     mkdir -p $pair/old $pair/new
     put_pair /etc/synod $pair/old
-    put_pair "$here" $pair/new
+    put_pair "$1" $pair/new
     switch_link old $pair/current
     for name in replica.key replica.crt; do switch_link $pair/current/$name /etc/synod/$name; done
     switch_link new $pair/current
   fi
-  put_pair "$here" /etc/synod
+  put_pair "$1" /etc/synod
   rm -rf $pair
 }
 
@@ -174,19 +178,144 @@ probe() {
     ask();' "$1" "$2"
 }
 
+# Says why the cluster cannot spare the running replica, and fails. It gives the other voters five
+# seconds to become ready, as they may be electing a leader after the restart of another machine.
+check_majority() {
+  "$node" -e '
+    const read = (file) => file && fs.readFileSync(path.resolve("/etc/synod", file), "utf8").trim();
+    const settings = JSON.parse(read("config.json"));
+    const { clientUrl } = settings.members.find(({ id }) => id === settings.replicaId);
+    const { caFile, certFile, keyFile } = settings.tls?.client ?? {};
+    const token = read(settings.adminTokenFile);
+    const headers = token && { authorization: "Bearer " + token };
+    const options = { ca: read(caFile), cert: read(certFile), key: read(keyFile), headers };
+    async function ask(route) {
+      const { get } = clientUrl.startsWith("https") ? https : http;
+      const request = get(new URL(route, clientUrl), { ...options, signal: AbortSignal.timeout(10000) });
+      const [response] = await events.once(request, "response");
+      if (response.statusCode !== 200) throw new Error("status " + response.statusCode);
+      return require("node:stream/consumers").json(response);
+    }
+    async function obstacle() {
+      const { members, quorums, ready, replica, warningCodes = [] } = await ask("/v1/cluster");
+      if (!ready) return;
+      const oldSecret = warningCodes.find(({ code }) => code === "peer_old_secret");
+      if (oldSecret && !settings.previousSecretFile) return oldSecret.text;
+      const voters = members.filter(({ role }) => role === "voter" || role === "suspect");
+      if (voters.length <= 2 || !voters.some(({ id }) => id === replica)) return;
+      const { replicas } = await ask("/v1/cluster/reports");
+      const serves = (id) => replicas.some((one) => one.id === id && one.report && !one.report.reasons?.length);
+      const down = voters.map(({ id }) => id).filter((id) => id !== replica && !serves(id));
+      const needed = Math.max(quorums.phase1, quorums.phase2);
+      if (down.length > 0 && voters.length - down.length - 1 < needed)
+        return "the majority needs this replica while replica " + down.join(", ") + " is down or not ready";
+    }
+    async function check() {
+      const why = await obstacle().catch((error) => clientUrl + " did not say whether the majority needs it (" + error.message + ")");
+      if (why && performance.now() < 5000) return setTimeout(check, 500);
+      console.log(why ?? "");
+      process.exit(why ? 1 : 0);
+    }
+    check();'
+}
+
+# Saves the files with which the replica runs, unless an interrupted run has saved them since it started.
+# The secret is not among them: it takes effect without a restart, and the peers may depend on it.
+save_working_files() {
+  run=$(systemctl show --value -p InvocationID synod)
+  [ "$(cat $working/run 2> /dev/null || echo none)" != "$run" ] || return 0
+  rm -rf $working.new
+  mkdir -m 700 $working.new
+  for file in $settings_files $program_links; do [ ! -e "$file" ] || cp -a "$file" $working.new; done
+  put_pair /etc/synod $working.new
+  echo "$run" > $working.new/run
+  sync -f $working.new
+  rm -rf $working
+  mv $working.new $working
+}
+
+put_back() {
+  for file; do
+    if [ -e "$working/${file##*/}" ] || [ -L "$working/${file##*/}" ]; then
+      rm -f "$file.new"
+      cp -a "$working/${file##*/}" "$file.new"
+      sync -f "$(dirname "$file")"
+      mv -T "$file.new" "$file"
+    else
+      rm -f "$file"
+    fi
+  done
+}
+
+# Starts the replica anew, and succeeds once it has reached $goal. systemctl itself waits for as long
+# as the replica gets closer to serving.
+restart() {
+  since=$(date +%s.%6N)
+  systemctl restart synod && probe $goal 15
+}
+
+# Prints the warnings and errors of the last start, and what the replica waits for.
+show_reason() {
+  journalctl --sync || true
+  journalctl --unit synod --since "@$since" --output cat --quiet | "$node" -e '
+    const lines = fs.readFileSync(0, "utf8").split("\n").flatMap((line) => {
+      try {
+        const { level, msg } = JSON.parse(line);
+        return level >= 40 ? msg : [];
+      } catch {
+        return line || [];
+      }
+    });
+    for (const line of [...new Set(lines)].slice(-20)) console.log("  " + line);'
+  systemctl show --value -p StatusText synod | sed -n 's/^not ready/  &/p'
+}
+
+# Ends the script after a failed start. If the replica ran before, it runs as before.
+go_back() {
+  echo 'The replica does not serve with the new files:' >&2
+  show_reason >&2
+  if [ ! -d $working ]; then
+    advice='correct what is named above, and run this script again'
+    # This unit does not start an older version.
+    [ -z "$previous" ] || is_older "$installed" 0.8.0 ||
+      advice="$advice. The new version is installed. To go back, run: ln -sfn $previous $releases/current && systemctl restart synod"
+    fail "the replica did not start: $advice"
+  fi
+  systemctl stop synod
+  [ $direction != back ] || put_back $program_links
+  replace_pair $working
+  put_back $settings_files $program_links
+  sync -f /etc/synod $units
+  systemctl daemon-reload
+  if ! restart; then
+    echo 'Nor does it serve with the former files:' >&2
+    show_reason >&2
+    fail 'the former files are back, but the replica does not serve: see "synod health", and change no other machine'
+  fi
+  rm -rf $pending $working ${unpacked:+"$unpacked"}
+  fail 'the change was undone, and the replica runs as before: correct what is named above, and run this script again'
+}
+
 here=$(dirname "$0")
 releases=/opt/synod
 units=/etc/systemd/system
-restore=no
+# This marker file records a pending restart, in case the script is interrupted.
+pending=/etc/synod/restart-pending
+working=/etc/synod/.working
+settings_files="/etc/synod/config.json /etc/synod/admin-token /etc/synod/ca.crt /etc/synod/installed-by
+  $units/synod.service $units/synod-backup.service"
+program_links="$releases/current /usr/local/bin/synod"
+restore=no force=no unpacked=
 for word; do
   shift
   case $word in
     --restore) restore=yes ;;
+    --force) force=yes ;;
     --help | -h) sed -n '2,/^set/s/^# \{0,1\}//p' "$0" && exit ;;
     *) set -- "$@" "$word" ;;
   esac
 done
-[ $# -le 1 ] || fail 'it takes one argument at most, besides --restore: the packed file'
+[ $# -le 1 ] || fail 'it takes one argument at most, besides --restore and --force: the packed file'
 [ -e "$here/config.json" ] || fail 'run the copy in a folder of "synod init"'
 [ "$(id -u)" = 0 ] || fail 'it needs root: run it with sudo'
 command -v systemctl > /dev/null ||
@@ -194,6 +323,9 @@ command -v systemctl > /dev/null ||
 # Two installs at once would delete each other's version.
 exec 9> /run/synod-install.lock
 flock -n 9 || fail 'another install.sh is running, so nothing was changed: wait until it has ended'
+newest=$(cat /etc/synod/installed-by 2> /dev/null || true)
+! is_older $script_version "${newest:-0}" ||
+  fail "this script is of version $script_version, but that of $newest has set up this machine, so nothing was changed: put config/install.sh of $newest or later into the folder, even to go back to an older Synod"
 # Restored data is installed only once. A second time, the replica would forget its votes.
 cluster=$(cat "$here/restored" 2> /dev/null || true)
 restored=$here/restored-$cluster
@@ -294,7 +426,30 @@ sync -f /etc/synod
 head -c 131072 /dev/zero > /etc/synod/room && room=yes || room=no
 rm -f /etc/synod/room
 [ $room = yes ] || fail 'there is no room in /etc/synod, so nothing was changed: free some space there'
-if [ $restore = no ] && [ -e $data/genesis.json ]; then served=yes; else served=no; fi
+[ $# = 0 ] && [ ! -e $pending ] && is_installed config.json && is_installed admin-token &&
+  cmp -s "$unit" $units/synod.service && needs_restart=no || needs_restart=yes
+# The next machine must not restart before this one serves again.
+if [ $restore = no ] && [ -s $pending ]; then goal=readyz; else goal=livez; fi
+if [ $restore = no ] && [ $needs_restart = yes ] && systemctl is-active --quiet synod; then
+  if ! is_installed secret; then
+    # A restarted replica would forget the old secret, which its peers may still use.
+    put "$here/secret" /etc/synod/secret secret
+    systemctl reload synod
+    fail 'the new secret is in force, but the other changes need a restart: run this script on the remaining machines, and then on each one again'
+  fi
+  ! probe readyz 2 || goal=readyz
+  [ $goal = livez ] || [ $force = yes ] || why=$(check_majority) ||
+    fail "the change needs a restart, but $why. Nothing was changed: run this script again once \"synod health\" passes, or add --force, which may stop the cluster"
+  if [ $goal = readyz ] || probe livez 2; then save_working_files; fi
+fi
+echo $script_version | put /dev/stdin /etc/synod/installed-by
+# A purge deletes the files of this list. The operator's own folder is no copy.
+[ -e "$here/../operator/ca.key" ] || for name in secret admin-token replica.key; do
+  copy=$(realpath "$here")/$name
+  grep -qszxF "$copy" /etc/synod/copied-secrets || printf '%s\0' "$copy" >> /etc/synod/copied-secrets
+done
+record=/etc/synod/founded/config.id
+if [ $restore = no ] && { [ -e $data/genesis.json ] || [ -e $record ]; }; then served=yes; else served=no; fi
 if [ $restore = yes ]; then
   install -d -m 700 -o synod -g synod /var/lib/synod
   rm -rf $data-new
@@ -313,16 +468,15 @@ if [ $restore = yes ]; then
   echo "$cluster" >> /etc/synod/restored
   # A power cut must not bring the old directory back once the new replica has voted.
   sync -f $data /etc/synod
-  rm -rf "$restored" /etc/synod/restart-pending
+  rm -rf "$restored" $pending $working
 fi
-# This marker file records a pending restart, in case the script is interrupted.
-pending=/etc/synod/restart-pending
-[ $# = 0 ] && is_installed config.json && is_installed admin-token &&
-  cmp -s "$unit" $units/synod.service || touch $pending
-# The next machine must not restart before this one serves again.
-if [ -e $pending ] && systemctl is-active --quiet synod && probe readyz 2; then echo readyz > $pending; fi
-if [ -s $pending ]; then goal=readyz; else goal=livez; fi
-if is_installed secret; then secret=same; else secret=new; fi
+# The replica keeps this record itself, but an edited unit may not let it.
+if [ -e $data/genesis.json ] && [ ! -d /etc/synod/founded ]; then
+  mkdir /etc/synod/founded
+  setting_in clusterId $data/genesis.json | put /dev/stdin $record
+fi
+[ $needs_restart = no ] || touch $pending
+[ $goal = livez ] || echo readyz > $pending
 backup_pending=/etc/synod/backup-restart-pending
 [ $# = 0 ] && [ $restore = no ] || touch $backup_pending
 backup_unit=$units/synod-backup.service
@@ -341,39 +495,31 @@ fi
 # A version accepts the settings of earlier ones, so the newer of the two runs in between.
 [ $direction != forward ] || switch_version
 put "$here/ca.crt" /etc/synod/ca.crt
-replace_pair
+replace_pair "$here"
 for name in secret admin-token; do put "$here/$name" /etc/synod/$name secret; done
 [ -L /etc/synod/data ] || switch_link /var/lib/synod /etc/synod/data
 put "$here/config.json" /etc/synod/config.json
 [ $direction != back ] || switch_version
 put "$unit" $units/synod.service
 systemctl daemon-reload
-advice='see "journalctl -u synod"'
-# This unit does not start an older version.
-[ -z "$previous" ] || is_older "$installed" 0.8.0 ||
-  advice="$advice. The new version is installed. To go back, run: ln -sfn $previous $releases/current && systemctl restart synod"
 if ! systemctl is-active --quiet synod; then
   systemctl enable --quiet synod
   sync -f $units
   echo 'Starting the replica. "systemctl status synod" says what it waits for.'
-  systemctl restart synod || fail "the replica has ended: $advice"
-elif [ -e $pending ] && [ $secret = new ]; then
-  # A restarted replica would forget the old secret, which its peers may still use.
-  systemctl reload synod
-  fail 'the new secret is in force, but the other changes need a restart: run this script again once every machine has the new secret'
-elif [ -e $pending ]; then
+  restart || go_back
+elif [ $needs_restart = yes ]; then
   echo 'Restarting the replica to apply the change.'
-  systemctl restart synod || fail "the replica has ended: $advice"
+  restart || go_back
 else
   systemctl reload synod
+  probe livez 15 || fail 'the replica does not answer: see "journalctl -u synod"'
 fi
-probe $goal 120 || fail "the replica has ended, or its /$goal has failed for two minutes: $advice"
 # This is no failure, because the first replica of a stopped cluster has to wait for the others.
 if [ $served = yes ] && [ $goal = livez ] && ! probe readyz 5; then
   echo 'Warning: the replica is not ready. Go on with the machines that are stopped, but restart no running replica until "synod health" passes.' >&2
   systemctl show --value -p StatusText synod >&2
 fi
-rm -f $pending
+rm -rf $pending $working
 # A backup process of the old version cannot read the backups of an upgraded cluster, and one
 # that met another cluster may have ended for good.
 if [ -e $backup_pending ] && systemctl is-enabled --quiet synod-backup 2> /dev/null; then

@@ -1,5 +1,4 @@
 /** Builds the CLI's command tree and formats its help. */
-import { readFileSync } from 'node:fs';
 import { Help } from 'commander';
 import { type CalledAs, INSTALLED } from '../dev/called-as.ts';
 import { runProgram } from '../process/command-line/program-run.ts';
@@ -12,6 +11,7 @@ import { addCoordinationCommands } from './coordination-commands.ts';
 import { UsageError } from '../process/exit-status.ts';
 import { addKeyCommands } from './key-commands.ts';
 import { addLearningCommands } from './learning-commands.ts';
+import { ownVersion } from './own-version.ts';
 import { addQuotaCommands } from './quota-commands.ts';
 import { addServerCommands } from './server-commands.ts';
 import { addSetupCommands } from './setup-commands.ts';
@@ -173,10 +173,6 @@ async function readOrAdvise(
 }
 
 function printVersion(isJson: boolean): void {
-  process.stdout.write(`${isJson ? JSON.stringify({ version: version() }) : version()}\n`);
-}
-
-function version(): string {
-  const manifest = readFileSync(new URL('../../../package.json', import.meta.url), 'utf8');
-  return String(JSON.parse(manifest).version);
+  const version = ownVersion();
+  process.stdout.write(`${isJson ? JSON.stringify({ version }) : version}\n`);
 }

@@ -42,6 +42,11 @@ describe('for systemd,', () => {
     }
   });
 
+  test('install.sh has the version of the package', () => {
+    const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
+    expect(readFileSync('config/install.sh', 'utf8')).toContain(`\nscript_version=${version}\n`);
+  });
+
   test('a replica has time to stop, and stays down only if its configuration is wrong', () => {
     const [, stopSeconds] = SECONDS.exec(settingOf('synod', 'TimeoutStopSec') ?? '') ?? [];
     expect(1000 * Number(stopSeconds)).toBeGreaterThan(defaultCloseMs() + 2000);

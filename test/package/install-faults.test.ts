@@ -1,4 +1,4 @@
-/** install.sh and the service on a bad day, with a cluster of one replica. */
+/** install.sh and the service on a bad day. */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { expect, test } from 'vitest';
@@ -44,9 +44,13 @@ const SCRIPT = `
 
   # The check cannot know that this unit does not start.
   as_root sed -i s/--config/--wrong/ 10.0.0.1/synod.service
-  fails "go back.*$first" ${FILE}
+  fails 'the change was undone' ${FILE}
+  grep -e --wrong failure
+  [ "$(release_of synod)" = "$first" ]
+  [ "$(as_root ls /opt/synod | grep -c release-)" = 1 ]
+  synod health
   as_root sed -i s/--wrong/--config/ 10.0.0.1/synod.service
-  installs
+  installs ${FILE}
   [ "$(release_of synod)" != "$first" ]
   grep 'was edited' failure
   backup_is_current() { [ "$(release_of synod-backup)" = "$(release_of synod)" ]; }
@@ -61,6 +65,17 @@ const SERVICE = `
   as_root sed -i s,data/replica,data/other, 10.0.0.1/config.json
   fails 'would start empty'
   as_root sed -i s,data/other,data/replica, 10.0.0.1/config.json
+
+  # The data is missing, as after a boot without its volume.
+  as_root 'systemctl stop synod; mv /var/lib/synod/replica /var/lib/unmounted'
+  installs 2>&1 | grep 'not ready: the data directory is empty.*/etc/synod/founded/config.id'
+  as_root 'systemctl stop synod; rm -r /var/lib/synod/replica; mv /var/lib/unmounted /var/lib/synod/replica'
+  installs
+
+  # A newer script has run here.
+  as_root 'cp /etc/synod/installed-by .; echo 0.10.0 > /etc/synod/installed-by'
+  fails 'that of 0.10.0 has set up this machine' --force
+  as_root cp installed-by /etc/synod
 
   # The replica runs as root once.
   as_root 'systemctl stop synod; synod serve --config /etc/synod/config.json > by-hand.log & echo $! > by-hand.pid'
@@ -93,7 +108,8 @@ const SERVICE = `
     .join('')
     .replaceAll(/^sudo /gm, 'ssh 10.0.0.1 sudo ')}
   as_root 'find /etc /opt /usr/local /var/lib -name "*synod*"; grep synod /etc/passwd /etc/group || true' > left
-  diff /dev/null left`;
+  diff /dev/null left
+  as_root 'ls 10.0.0.1' | xargs | grep -x 'ca.crt config.json install.sh replica.crt synod.service'`;
 
 const WRITER = `
   const { readFileSync } = require('node:fs');
@@ -113,4 +129,77 @@ test('a machine survives mistakes and failed starts, keeps its whole log, and is
   writeFileSync(path.join(folder, 'writer.cjs'), WRITER);
   const { stdout } = runOnMachines(folder, [SCRIPT, SERVICE], { count: 1, limitMs: LIMIT_MS });
   expect(stdout).toContain('\nR\nS\n1\n');
+});
+
+const CLUSTER = `
+  ${blocksOf('deployment', 'unpack').join('')}
+  ${blocksOf('deployment', '')
+    .join('')
+    .replace(/^npm .*/, '')}
+  installs() { host=10.0.0.$1; shift; scp -rp synod-cluster/$host $host: && ssh $host sudo sh $host/install.sh "$@"; }
+  # fails PATTERN ID
+  fails() {
+    if installs $2 2> failure; then exit 1; fi
+    cat failure
+    grep -q "$1" failure
+  }
+  edit() { sed -i "$1" synod-cluster/10.*/config.json; }
+  pids() { for id; do main_pid 10.0.0.$id synod; done; }
+  eventually synod health
+
+  # A port is taken. What "init" prints stops at the first machine.
+  on 10.0.0.1 systemd-run systemd-socket-activate --listen 127.0.0.1:7700 --accept true
+  edit 's/"listen": {/& "probe": { "port": 7700, "host": "127.0.0.1" },/'
+  synod init --renew certificates | grep '^  scp' > printed
+  on 10.0.0.1 'cksum /etc/synod/*.* /etc/synod/admin-token' > files
+  pids 2 3 > others
+  if sh printed 2> failure; then exit 1; fi
+  cat failure
+  grep 7700 failure
+  grep 'the change was undone' failure
+  on 10.0.0.1 'cksum /etc/synod/*.* /etc/synod/admin-token' | diff files -
+  pids 2 3 | diff others -
+  eventually synod health
+  edit 's/ "probe": .*//'
+
+  # The replica starts, but its peers cannot reach it.
+  edit 's/"port": 7601/"port": 7611/'
+  fails 'the change was undone' 2
+  grep 'not ready' failure
+  eventually synod health
+  edit 's/"port": 7611/"port": 7601/'
+
+  # With a replica down, certificates are renewed, but only force restarts another one.
+  on 10.0.0.3 systemctl stop synod
+  pids 1 > first
+  installs 1
+  edit s/info/debug/
+  fails 'the majority needs this replica while replica 3 is down' 1
+  pids 1 | diff first -
+  on 10.0.0.1 grep info /etc/synod/config.json
+  installs 1 --force
+  # Without a majority, a restart costs nothing.
+  on 10.0.0.1 systemctl stop synod
+  eventually sh -c '! curl -fsk https://10.0.0.2:7600/readyz'
+  installs 2
+  installs 3
+  installs 1
+  eventually synod health
+
+  # A restart waits until every machine has the new secret.
+  synod init --renew secret
+  edit s/debug/info/
+  fails 'the new secret is in force' 1
+  fails 'still use the previous secret' 1
+  for id in 2 3; do fails 'the new secret is in force' $id; done
+  installs 1
+  synod get web/greeting`;
+
+test('neither a setting that cannot start nor a restart at a bad time stops a cluster', ({
+  skip,
+}) => {
+  const why = whyNoMachines() ?? whyNoStandalone();
+  skip(why !== undefined, why);
+  const { stdout } = runOnMachines(temporaryFolder(), [CLUSTER], { count: 3, limitMs: 580_000 });
+  expect(stdout).toMatch(/\nhello$/);
 });

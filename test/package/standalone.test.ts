@@ -170,7 +170,9 @@ const WITHOUT_A_PAUSE = `
   synod upgrade finish --yes
 
   ${blocksOf('upgrading', 'install').join('')}
+  [ "$(synod version)" = ${VERSION} ]
   all_run ${VERSION} libexec/node
+  for host in $HOSTS; do on $host 'grep -qf /etc/synod/founded/config.id /var/lib/synod/replica/genesis.json'; done
   tar -xzf ${FILE} ${STANDALONE}/config
   for unit in synod synod-backup; do
     on 10.0.0.1 cat /etc/systemd/system/$unit.service | cmp - ${STANDALONE}/config/$unit.service
@@ -196,7 +198,7 @@ test.for([
     whyNoRelease(NPM_ONLY_RELEASE) ??
     whyNoRelease(LAST_RELEASE.commit);
   skip(why !== undefined, why);
-  const start = `released='${packedRelease(NPM_ONLY_RELEASE)}'; ln -s "$released/global" .
+  const start = `released='${packedRelease(NPM_ONLY_RELEASE)}'; cp -a "$released/global" .
     last='${packedRelease(LAST_RELEASE.commit)}'`;
   const options = { count: 3, limitMs: LIMIT_MS, hasNode: true };
   const { stdout } = runOnMachines(temporaryFolder(), [start, OLD_CLUSTER, script], options);

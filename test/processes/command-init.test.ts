@@ -225,6 +225,27 @@ test('init overwrites no cluster, and contexts are added, chosen and removed', a
   expect((await run('get a')).stderr).toContain('contexts.json');
 });
 
+test('init changes no folder that a newer version has written', async () => {
+  const { cwd, output, run } = operator();
+  const port = await freeBasePort();
+  await output(`init 127.0.0.1:${port}`);
+  const file = (name: string) => path.join(cwd, `synod-cluster/127.0.0.1-${port}`, name);
+  const read = () => ['install.sh', 'secret'].map((name) => readFileSync(file(name), 'utf8'));
+  const [script = ''] = read();
+  writeFileSync(
+    file('install.sh'),
+    script.replace(/^script_version=.*/m, 'script_version=0.100.0'),
+  );
+  const before = read();
+  for (const words of ['--renew secret', `--add 127.0.0.1:${port + 10}`, '--restore none']) {
+    expect(await run(`init ${words}`)).toMatchObject({
+      status: 1,
+      stderr: expect.stringContaining('install Synod 0.100.0 or later'),
+    });
+  }
+  expect(read()).toEqual(before);
+});
+
 test('a usage error shows the help of its command', async () => {
   const { output, run } = operator();
   const usage = 'Usage: synod members add REPLICA PEER_URL CLIENT_URL';

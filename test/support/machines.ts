@@ -80,6 +80,8 @@ export function whyNoMachines(): string | undefined {
 export function blocksOf(page: string, ...labels: readonly string[]): readonly string[] {
   const file = `${STANDALONE}.tar.gz`;
   const text = readFileSync(`docs/guide/${page}.md`, 'utf8')
+    // A loop that stops has failed.
+    .replaceAll('|| break', '|| exit 1')
     .replaceAll('-linux-x64', `-linux-${process.arch}`)
     .replaceAll(file, whyNoStandalone() === undefined ? file : NPM_FILE);
   const blocks = [...text.matchAll(/^( *)```sh ?(.*)\n([^]*?)^ *```$/gm)];

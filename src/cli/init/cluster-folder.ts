@@ -15,8 +15,9 @@ import { type JsonObject, objectOf } from '../../client/json.ts';
 import { loadConfig } from '../../config/config.ts';
 import { readJson } from '../../config/handwritten-json.ts';
 import type { Config } from '../../config/settings-schema.ts';
-import { UsageError } from '../../process/exit-status.ts';
+import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { readNamed } from '../input.ts';
+import { ownVersion } from '../own-version.ts';
 import { folderOf, type Machine } from './machines.ts';
 import {
   makeFolder,
@@ -27,6 +28,8 @@ import {
 
 const SECRET_BYTES = 32;
 const SHIPPED = new URL('../../../../config/', import.meta.url);
+/** The line of install.sh that says which version has written it, and so its folder. */
+const SCRIPT_VERSION = /(?<=^script_version=)\S+/m;
 
 export class ClusterFolder {
   readonly path: string;
@@ -71,7 +74,10 @@ export class ClusterFolder {
     }
   }
 
-  /** Reads each machine's configuration into a map keyed by the path of its folder. */
+  /**
+   * Reads each machine's configuration into a map keyed by the path of its folder. Throws if a newer
+   * version has written one of them, since every caller goes on to change the folders.
+   */
   read(): ReadonlyMap<string, Config> {
     if (!existsSync(this.operatorFile('ca.key'))) {
       throw new UsageError(
@@ -83,6 +89,7 @@ export class ClusterFolder {
     for (const name of readdirSync(this.path)) {
       const file = path.join(this.path, name, 'config.json');
       if (!existsSync(file)) continue;
+      refuseNewer(path.join(this.path, name, 'install.sh'));
       const loaded = loadConfig({ flags: [{ name: '--config', value: file }], env: {} });
       if (loaded.type === 'refused') throw new UsageError(`${file} is wrong`, ...loaded.problems);
       if (loaded.type === 'config') configs.set(path.dirname(file), loaded.config);
@@ -123,7 +130,8 @@ export class ClusterFolder {
   }
 
   copyShipped(folder: string, name: 'install.sh' | 'synod.service'): void {
-    writeReadable(path.join(folder, name), readFileSync(new URL(name, SHIPPED)));
+    const text = readFileSync(new URL(name, SHIPPED), 'utf8');
+    writeReadable(path.join(folder, name), text.replace(SCRIPT_VERSION, ownVersion()));
   }
 
   /** Renews the user certificates issued by `synod certs --user`, and returns their paths. */
@@ -164,6 +172,17 @@ export class ClusterFolder {
       files.map((file) => ({ path: file, content })),
     );
   }
+}
+
+function refuseNewer(script: string): void {
+  const [written] = (existsSync(script) && SCRIPT_VERSION.exec(readFileText(script))) || [];
+  const own = ownVersion();
+  if (written === undefined || written.localeCompare(own, 'en', { numeric: true }) <= 0) return;
+  throw new CommandError(
+    EXIT.failed,
+    `${script} is of version ${written}, but this command is of ${own}, so nothing was changed`,
+    [`install Synod ${written} or later on this machine, and repeat this`],
+  );
 }
 
 function drawnSecret(): string {

@@ -23,7 +23,7 @@ import {
   parseMachine,
   parseMachines,
 } from './machines.ts';
-import { installCommand, showStart } from './start-commands.ts';
+import { showInstalls, showStart } from './start-commands.ts';
 
 export interface InitOptions extends RestoreFlags {
   readonly restore?: string;
@@ -208,5 +208,5 @@ async function renewFiles(folder: ClusterFolder, what: string, out: Output): Pro
   for (const file of users) out.line(`  ${file}`);
   const remote = machines.filter(([, { host }]) => !isLoopback(host));
   if (remote.length > 0) out.line('Install each folder again. The replicas keep running:');
-  for (const [place, machine] of remote) out.line(`  ${installCommand(place, machine)}`);
+  showInstalls(remote, out);
 }

@@ -19,19 +19,27 @@ export function showStart(
       ? 'Start each replica in a terminal of its own:'
       : 'Start each replica. If Synod is not installed there, give install.sh the packed file:',
   );
-  for (const machine of machines) {
-    const place = folder.pathOf(machine);
-    const serve = shellCommand([
-      ...SYNOD.split(' '),
-      'serve',
-      '--config',
-      path.join(place, 'config.json'),
-    ]);
-    out.line(`  ${isHere ? serve : installCommand(place, machine, isRestore)}`);
+  const places = machines.map((machine) => [folder.pathOf(machine), machine] as const);
+  if (!isHere) return showInstalls(places, out, isRestore);
+  for (const [place] of places) {
+    const config = path.join(place, 'config.json');
+    out.line(`  ${shellCommand([...SYNOD.split(' '), 'serve', '--config', config])}`);
   }
 }
 
-export function installCommand(place: string, { host }: Machine, isRestore = false): string {
+/** The lines are one command, so that a failure on one machine leaves the others alone. */
+export function showInstalls(
+  places: readonly (readonly [string, Machine])[],
+  out: Output,
+  isRestore = false,
+): void {
+  for (const [at, [place, machine]] of places.entries())
+    out.line(
+      `  ${installCommand(place, machine, isRestore)}${at < places.length - 1 ? ' &&' : ''}`,
+    );
+}
+
+function installCommand(place: string, { host }: Machine, isRestore: boolean): string {
   const target = host.includes(':') ? `[${host}]:` : `${host}:`;
   const install = ['ssh', host, 'sudo', 'sh', `${path.basename(place)}/install.sh`];
   const command = `${shellCommand(['scp', '-rp', place, target])} && ${shellCommand(install)}`;
