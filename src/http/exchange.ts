@@ -249,7 +249,7 @@ export class HttpExchange implements Requester {
     headers: readonly string[] = [],
     before: readonly Uint8Array[] = NO_PIECES,
   ): void {
-    if (this.#replay?.isCut === true) return this.#respondCut(status, revision, headers);
+    if (this.isReplayCut) return this.respondCut(status, revision, headers);
     const trace = this.#traceJson();
     const whole =
       trace === undefined ? json : `${json.slice(0, -1)},"trace":${JSON.stringify(trace)}}`;
@@ -259,9 +259,19 @@ export class HttpExchange implements Requester {
     else this.respond(status, revision, head, whole, isAscii(whole) ? 'latin1' : 'utf8');
   }
 
-  /** Replays only the revision to an idempotent retry whose response was too large to store. */
-  #respondCut(status: number, revision: number, headers: readonly string[]): void {
-    const json = `{"revision":${revision},"truncated":true}`;
+  /** Whether this is an idempotent retry whose response was too large to store. */
+  get isReplayCut(): boolean {
+    return this.#replay?.isCut === true;
+  }
+
+  /** Replays what was kept of such a response: the revision, and the branch of a transaction. */
+  respondCut(
+    status: number,
+    revision: number,
+    headers: readonly string[],
+    succeeded?: boolean,
+  ): void {
+    const json = JSON.stringify({ succeeded, revision, truncated: true });
     this.respond(status, revision, ['Content-Type', 'application/json', ...headers], json);
   }
 

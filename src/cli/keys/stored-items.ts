@@ -20,7 +20,8 @@ export async function storedItems(
     const { results } = await session.read((client, call) => client.transaction(transaction, call));
     return results.map(({ item }) => item);
   } catch (error) {
-    if (codeOf(error) !== 'result_too_large') throw error;
+    const code = codeOf(error);
+    if (code !== 'result_too_large' && code !== 'answer_lost') throw error;
     const half = Math.ceil(keys64.length / 2);
     return [
       ...(await storedItems(session, keys64.slice(0, half))),

@@ -2,6 +2,7 @@
 import { ConditionFailed } from '../../client/client.ts';
 import { subjectOf } from '../../client/command-text.ts';
 import { isObject, type JsonObject, listIn, objectOf } from '../../client/json.ts';
+import type { Truncated } from '../../client/routes/kv.ts';
 import { readJson } from '../../config/handwritten-json.ts';
 import type { Call } from '../command-tree.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
@@ -21,10 +22,38 @@ export async function transaction(call: Call<WriteOptions>): Promise<void> {
   const result = await refusing(wanted, () =>
     session.write(write, ({ kv }, given) => kv.txn(text, { fence, ...given })),
   );
-  if (session.isJson) return session.out.json(result);
   const json = objectOf(result);
+  if (session.isJson) session.out.json(result);
+  if ('truncated' in result) return replayed(call, wanted, result, startMs);
+  if (session.isJson) return;
   session.out.done(result.revision, startMs, branchOf(json));
   session.out.pairs(linesOf(wanted, json, session.out));
+}
+
+/** A retry gets no results if they were too large to store. That fails a branch that reads. */
+function replayed(
+  { session }: Call<WriteOptions>,
+  wanted: JsonObject,
+  { revision, succeeded }: Truncated,
+  startMs: number,
+): void {
+  const lost = 'its results were too large to keep for a retry';
+  const branch = branchOf({ succeeded });
+  if (succeeded === undefined || listIn(wanted, branch).some(returnsData)) {
+    const what = succeeded === undefined ? 'the transaction' : `the branch "${branch}"`;
+    throw new CommandError(
+      EXIT.failed,
+      `${what} was applied in revision ${revision}, but ${lost}`,
+      [`do not run it again; read the keys with --revision ${revision}`],
+    );
+  }
+  if (!session.isJson) session.out.done(revision, startMs, branch);
+  session.out.note(`The transaction was applied; ${lost}.`);
+}
+
+function returnsData(action: unknown): boolean {
+  const { op, prev } = objectOf(action);
+  return prev === true || !/^(?:put|delete)/.test(String(op));
 }
 
 function parse(text: string): JsonObject {

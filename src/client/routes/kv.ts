@@ -171,6 +171,8 @@ export type UndoEvent =
 
 /** The response to a retried write whose original response was too large to store. */
 export interface Truncated {
+  /** In a transaction: whether `then` ran. */
+  readonly succeeded?: boolean;
   readonly revision: number;
   readonly truncated: true;
 }

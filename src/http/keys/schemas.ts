@@ -58,7 +58,11 @@ export const next = z
   .describe('the cursor of the next page, or null on the last page');
 
 export const cutSchema = z
-  .object({ revision, truncated: z.literal(true) })
+  .object({
+    succeeded: z.boolean().optional().describe('in a transaction: whether `then` ran'),
+    revision,
+    truncated: z.literal(true),
+  })
   .describe(
     'The stored first response to an `Idempotency-Key`, cut short because it was too long to keep.',
   )

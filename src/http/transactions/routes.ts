@@ -92,6 +92,7 @@ function serveTransaction(exchange: HttpExchange): void {
         throw new Error(`unexpected answer: ${answer.type}`);
       }
       const { revision, succeeded } = answer;
+      if (exchange.isReplayCut) return exchange.respondCut(200, revision, [], succeeded);
       const results = jsonResults(transaction, answer, { revision, ttl: context.ttlOf });
       const head = `{"succeeded":${succeeded},"revision":${revision},"results":`;
       respondInPieces(exchange, revision, [head, results, '}']);
