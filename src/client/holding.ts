@@ -23,8 +23,6 @@ const DETAILS = { released: 'it was released', client_closed: 'the client was cl
 
 export class Holding implements Holder {
   readonly lease: string;
-  /** A hook that runs just before the request to release the lock is sent. */
-  beforeRelease: (() => Promise<unknown>) | undefined;
   readonly #ended = new AbortController();
   readonly #renewal: Renewal;
   readonly #sendRelease: () => Promise<unknown>;
@@ -101,7 +99,6 @@ export class Holding implements Holder {
       await this.#renewal.stop();
       this.#renewal.signal.throwIfAborted();
       await this.#earlierRelease;
-      await this.beforeRelease?.().catch(unlessUnreachable);
       await this.#sendRelease();
     } finally {
       this.#unregister();

@@ -12,7 +12,7 @@ import {
   VALUE,
 } from './arguments.ts';
 import type { NoteOptions } from './authorship.ts';
-import { LeaseLost, SynodError } from './errors.ts';
+import { ConditionFailed, LeaseLost, SynodError } from './errors.ts';
 import {
   apiDuration,
   deletedItemsIn,
@@ -85,10 +85,10 @@ import { WATCH, Watch, type WatchOptions } from './watch.ts';
 import type { Fence, WriteOptions } from './write.ts';
 
 /** The result of winning an election with `elect`: the held lock. */
-export type Elected = Lock & {
-  /** The previous item under the election key, if there was one. */
-  readonly prev: Item | undefined;
-};
+export type Elected = Lock;
+
+/** The key and the lease of each election that was won, by its fence. */
+const elections = new WeakMap<Fence, { readonly key: Key; readonly lease: string }>();
 
 const KEYS = kind(
   'an array of strings or Uint8Arrays',
@@ -287,7 +287,12 @@ export class Store {
 
   async #put(key: Key, body: string | Uint8Array, options: PutOptions): Promise<PutDone> {
     const ttl = options.ttlMs === undefined ? undefined : apiDuration(options.ttlMs);
-    const json = await this.#write(KV.put(this.#space.key(key), body, { ...options, ttl }));
+    const whole = this.#space.key(key);
+    const election = options.fence && elections.get(options.fence);
+    // A leader's own key stays under its lease, or it would block the next election.
+    const { lease = election?.key === whole && ttl === undefined ? election.lease : undefined } =
+      options;
+    const json = await this.#write(KV.put(whole, body, { ...options, lease, ttl }));
     return { ...writtenOf(json), prev: itemOrUndefined(json['prev'] ?? null) };
   }
 
@@ -522,7 +527,8 @@ export class Store {
 
   /**
    * Waits until this client is elected. The winner holds the lock `name` and publishes `value`
-   * under the key `name`, until it calls `release` or its lease expires.
+   * under the key `name`, until it calls `release` or its lease expires. Throws `ConditionFailed`
+   * if somebody else's key has that name.
    *
    * @example
    * await using leadership = await store.elect('scheduler', 'anna');
@@ -536,28 +542,17 @@ export class Store {
     check('elect: the name', name, TEXT);
     check('elect: the value', value, VALUE);
     for (;;) {
-      const acquired = await this.#acquire(name, options);
-      const lock = new Lock(acquired);
+      const lock = await this.lock(name, options);
       const { fence, lease } = lock;
-      const elected = (prev: Item | undefined): Elected => {
-        // Delete the election key on release: if overwritten, it may not end with the lease.
-        acquired.holding.beforeRelease = () => this.delete(name, { fence });
-        return Object.assign(lock, { prev });
-      };
       const { signal, timeoutMs } = options;
       try {
-        const { prev } = await this.put(name, value, {
-          fence,
-          lease,
-          prev: true,
-          signal,
-          timeoutMs,
-        });
-        return elected(prev);
+        // A predecessor's key has ended with its lock, so a key that exists is somebody else's.
+        await this.put(name, value, { fence, lease, ifAbsent: true, signal, timeoutMs });
+        elections.set(fence, { key: this.#space.key(name), lease });
+        return lock;
       } catch (error) {
-        const isWritten = error instanceof SynodError && error.code === 'answer_lost';
-        if (isWritten) return elected(undefined);
         await lock.release().catch(() => undefined);
+        if (error instanceof ConditionFailed) throw keyTaken(name, error);
         if (!(error instanceof LeaseLost)) throw error;
       }
     }
@@ -609,6 +604,12 @@ export class Store {
 function copyOf(call: string, value: string | Uint8Array): string | Uint8Array {
   check(`${call}: the value`, value, VALUE);
   return typeof value === 'string' ? value : new Uint8Array(value).slice();
+}
+
+function keyTaken(name: string, { problem, revision, status }: ConditionFailed): ConditionFailed {
+  const detail = `the key "${name}" exists, and the election would replace it: delete it, or choose another name`;
+  const refused = { outcome: 'not_applied', retryable: false } as const;
+  return new ConditionFailed({ code: 'key_taken', detail, problem, revision, status, ...refused });
 }
 
 function unlessAbsent(error: unknown): undefined {

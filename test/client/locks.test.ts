@@ -188,27 +188,40 @@ test.each(['resigns', 'disappears'])(
     const { store, url } = await startStore();
     await using other = connect(url);
     const anna = await store.elect('leader', 'anna', { ttlMs: 1_500 });
-    await store.put('leader', 'anna, busy', { fence: anna.fence });
+    await store.kv.put('leader', 'anna, busy', { fence: anna.fence });
     const observed = other.observe('leader');
     expect((await observed.next()).value?.text).toBe('anna, busy');
     const told = once(anna.signal, 'abort');
     await (end === 'resigns' ? anna.release() : other.leases.revoke(anna.lease));
     const nobody = { done: false, value: undefined };
     expect([await observed.next(), await other.observe('leader').next()]).toEqual([nobody, nobody]);
-    expect(await other.count('leader')).toBe(end === 'resigns' ? 0 : 1);
+    expect((await other.delete('leader')).deleted).toBe(1);
     await other.elect('leader', 'berta');
     expect((await observed.next()).value?.text).toBe('berta');
     await Promise.all([observed.return(), told]);
   },
 );
 
-test('a leader that may no longer delete its key still resigns', async () => {
-  const { store } = await startStore({
-    fetch: async (url, init) =>
-      init.method === 'DELETE' && url.includes('/kv/')
-        ? new Response('', { status: 403 })
-        : fetch(url, init),
-  });
-  await (await store.elect('leader', 'anna')).release();
-  await expect(store.locks.get('leader')).rejects.toMatchObject({ code: 'lock_free' });
+test('an election neither replaces nor deletes the key of somebody else', async () => {
+  const { store } = await startStore();
+  const anna = await store.elect('leader', 'anna');
+  await store.put('leader', 'precious');
+  await anna.release();
+  await store.register('taken', 'precious');
+  for (const name of ['leader', 'taken']) {
+    await expect(store.elect(name, 'berta')).rejects.toMatchObject({ code: 'key_taken' });
+    expect((await store.get(name))?.text).toBe('precious');
+    await expect(store.locks.get(name)).rejects.toMatchObject({ code: 'lock_free' });
+  }
+});
+
+test('a put with the fence of an election keeps only its own key under the lease', async () => {
+  const { store } = await startStore();
+  const shop = store.namespace('shop/');
+  const { fence, lease } = await shop.elect('leader', 'anna');
+  for (const key of ['leader', 'job']) await shop.put(key, 'busy', { fence });
+  expect((await shop.getMany(['leader', 'job'])).map((item) => item?.lease)).toEqual([
+    lease,
+    undefined,
+  ]);
 });

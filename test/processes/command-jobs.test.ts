@@ -32,12 +32,14 @@ test.each(['lock', 'elect'])('%s runs a program without --, with its options', a
   expect(ran.stderr).not.toContain('Warning');
 });
 
-test('elect warns when it replaces a key without a lease, and says where the value is', async () => {
+test('elect leaves a permanent key of its name alone, and runs nothing', async () => {
   await synod('put', 'chief', 'precious');
-  const { stderr } = await synod('elect', 'chief', 'true');
-  expect(stderr).toContain('the key "chief" had no lease');
-  const [, words = ''] = /synod (get .*)/.exec(stderr) ?? [];
-  expect(await synod(...words.split(' '))).toMatchObject({ stdout: 'precious' });
+  expect(await synod('elect', 'chief', 'echo', 'ran')).toEqual({
+    status: 4,
+    stdout: '',
+    stderr: expect.stringContaining('the key "chief" exists'),
+  });
+  expect(await synod('get', 'chief')).toMatchObject({ stdout: 'precious' });
 });
 
 test('without /proc, ps finds the parent of a process', ({ skip }) => {

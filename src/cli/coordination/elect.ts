@@ -5,7 +5,6 @@ import { type Elected, SynodError } from '../../client/client.ts';
 import type { Call } from '../command-tree.ts';
 import { parseDuration } from '../durations.ts';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
-import { shellCommand } from '../../client/shell-words.ts';
 import { fenceOf, heldJson, lostBy, untilSignal } from './lock.ts';
 import { NOT_FOUND, type Program, type Ran, withPrograms } from './run-program.ts';
 
@@ -84,14 +83,6 @@ function isOutage(error: unknown): error is Error {
 
 function announce({ session }: Call<ElectOptions>, held: Elected): void {
   const { isJson, out } = session;
-  const { prev } = held;
-  if (prev !== undefined && prev.lease === undefined) {
-    const old = shellCommand(['synod', 'get', prev.key, '--revision', `${prev.revision}`]);
-    out.note(
-      `Warning: the key "${prev.key}" had no lease; the election has replaced it, and deletes it at its end`,
-    );
-    out.note(`  its old value, while the history keeps it:  ${old}`);
-  }
   if (isJson) out.json(heldJson(held));
   out.note(`elected: ${fenceOf(held)}`);
 }

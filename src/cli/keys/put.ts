@@ -30,8 +30,14 @@ export async function put({ args, options, session }: Call<PutOptions>): Promise
     throw new UsageError('--ttl and --lease cannot be combined: the key expires with its lease');
   }
   const conditions = conditionsOf(options);
+  // The key of an election stays under its lease, or it would block the next election.
+  const mayBeElected = conditions.fence?.name === target && (lease ?? ttl) === undefined;
+  const current =
+    mayBeElected && !session.isCurl
+      ? await session.read((client, call) => client.get(target, call))
+      : undefined;
   const lifetime = {
-    lease,
+    lease: lease ?? current?.lease,
     ...(ttl !== undefined && { ttl: apiDuration(parseDuration('--ttl', ttl)) }),
   };
   const value = await valueOf(text, options);
