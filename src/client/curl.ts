@@ -20,8 +20,14 @@ export function formatCurl({ body, flags, method, options, token, url }: CurlReq
   if (typeof body === 'string') words.push('--data-raw', body);
   else if (body !== undefined) words.push('--data-binary', isPiped ? '@-' : `@${body.file}`);
   const pipe = isPiped ? `echo ${toBase64(body)} | base64 -d |` : '';
-  const bearer = token === undefined ? '' : `-H "Authorization: Bearer ${token}"`;
-  return [pipe, 'curl', flags, shellCommand(words), bearer, shellWord(url)]
-    .filter(Boolean)
-    .join(' ');
+  // Other users can see the arguments of curl, but not those of `printf`, which the shell runs itself.
+  if (token !== undefined) words.push('-H', isPiped ? '@/dev/fd/3' : '@-');
+  const curl = [pipe, 'curl', flags, shellCommand(words), shellWord(url)].filter(Boolean).join(' ');
+  if (token === undefined) return curl;
+  return `${tokenPipe(token)} ${isPiped ? `{ ${curl}; } 3<&0` : curl}`;
+}
+
+/** The start of a pipeline that gives a token to `curl -H @-`. */
+export function tokenPipe(token: string): string {
+  return `printf 'Authorization: Bearer %s' "${token}" |`;
 }

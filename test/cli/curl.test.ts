@@ -19,8 +19,8 @@ test('a request for curl never shows the token, and has no key that would make a
   };
   const init = { method: 'PUT', headers, body: '@home' };
   expect(curlCommand('http://h/v1/kv/a', init, { tokenFile: 'my token' })).toBe(
-    "curl -sS --fail-with-body -X PUT -H 'content-type: text/plain' --data-raw @home " +
-      `-H "Authorization: Bearer $(cat 'my token')" http://h/v1/kv/a`,
+    `printf 'Authorization: Bearer %s' "$(cat 'my token')" | ` +
+      "curl -sS --fail-with-body -X PUT -H 'content-type: text/plain' --data-raw @home -H @- http://h/v1/kv/a",
   );
 });
 

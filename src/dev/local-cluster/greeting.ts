@@ -1,4 +1,5 @@
 /** What the launcher prints when its cluster is ready: the addresses, and commands to try. */
+import { tokenPipe } from '../../client/curl.ts';
 import { shellWord } from '../../client/shell-words.ts';
 import { type CalledAs, SYNOD } from '../called-as.ts';
 import type { ReplicaAddress } from './data-folder.ts';
@@ -21,8 +22,7 @@ export function greetingOf(
     ...(hasTls ? ['export SYNOD_CACERT=FILE       # with the CA of the certificate'] : []),
   ];
   const curl = [
-    'curl --fail',
-    ...(needsToken ? ['-H "Authorization: Bearer $(cat "$SYNOD_TOKEN_FILE")"'] : []),
+    needsToken ? `${tokenPipe('$(cat "$SYNOD_TOKEN_FILE")')} curl --fail -H @-` : 'curl --fail',
     ...(hasTls ? ['--cacert "$SYNOD_CACERT"'] : []),
   ].join(' ');
   const commands = [...needs, ...(isInstalled ? commandsFor(urls) : requestsFor(urls, curl))];

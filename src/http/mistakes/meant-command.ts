@@ -119,7 +119,7 @@ function commandOf({ body, headers, method, path, query }: Draft, sent: Sent): s
   // Otherwise curl resolves the dots, and addresses another key.
   if (/\/\.\.?(?:\/|$)/.test(path)) words.push('--path-as-is');
   for (const [name, value] of headers) words.push('-H', `${name}: ${value}`);
-  if (authorization !== undefined) words.push('-H', 'authorization: Bearer TOKEN');
+  if (authorization !== undefined) words.push('-H', '@-');
   if (body !== undefined) words.push('-d', body);
   const pairs = [...query].map(([name, value]) => (value === '' ? name : `${name}=${value}`));
   const target = encoded(pairs.length === 0 ? path : `${path}?${pairs.join('&')}`);
@@ -128,7 +128,9 @@ function commandOf({ body, headers, method, path, query }: Draft, sent: Sent): s
   // An escaped single quote needs a backslash, which JSON doubles: the copy would be unquoted.
   const isUnsafe = words.some((word) => NOT_PRINTABLE.test(word) || /['\\]/.test(word));
   if (isUnsafe || !/^[\w.:[\]-]+$/.test(host)) return undefined;
-  return ['curl', ...words.map((word) => (/^[\w-]+$/.test(word) ? word : `'${word}'`))].join(' ');
+  // Other users of the machine can see the arguments of curl, so it reads the token from a pipe.
+  const curl = authorization === undefined ? 'curl' : "echo 'authorization: Bearer TOKEN' | curl";
+  return [curl, ...words.map((word) => (/^[\w-]+$/.test(word) ? word : `'${word}'`))].join(' ');
 }
 
 /** Percent-encodes the bytes that are special to HTTP, to a shell or to curl's globbing. */
