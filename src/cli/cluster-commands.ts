@@ -387,7 +387,7 @@ function addAccessCommands(program: StrictCommand): void {
     usage: 'access [add|remove|...]',
     summary: 'show or change tokens and what they may do',
     examples: [
-      ['access add web --write keys:app/ --read cluster > web.token', ''],
+      ['access add web --write keys:app/ --read cluster --output web.token', ''],
       ['get app/name --token-file web.token', ''],
     ],
   });
@@ -410,11 +410,13 @@ function addAccessCommands(program: StrictCommand): void {
   const change = declare(
     access,
     {
-      usage: 'change NAME --read|--write WHAT...',
-      summary: "replace a token's rules and rate limits",
-      description: 'With user:NAME, it replaces the rate limits of an etcd user.',
+      usage: 'change NAME [--read|--write WHAT...] [--rate N]',
+      summary: "change a token's rules or rate limits",
+      description:
+        'The rules that you give replace all others. Without any, the rules stay, and so does a rate that you leave out. With user:NAME, it changes the rate limits of an etcd user.',
       examples: [
         ['access change web --write keys:app/ --write locks:app/', ''],
+        ['access change web --rate none', 'remove that limit'],
         ['access change user:ann --rate 50 --byte-rate 100KiB', ''],
       ],
     },
@@ -480,8 +482,8 @@ function withRules(command: StrictCommand): StrictCommand {
   return command
     .option('--read <what...>', 'what the token may read')
     .option('--write <what...>', 'what it may read and write')
-    .option('--rate <N>', 'rate limit, in requests per second')
-    .option('--byte-rate <size>', 'rate limit, in written bytes per second');
+    .option('--rate <N>', 'rate limit, in requests per second, or none')
+    .option('--byte-rate <size>', 'rate limit, in written bytes per second, or none');
 }
 
 function withOutput(command: StrictCommand): StrictCommand {

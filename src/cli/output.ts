@@ -3,6 +3,7 @@
  * aligned and coloured, and control characters in names and values are escaped. Piped output is the
  * exact text, separated by tabs.
  */
+import { fchmodSync, fstatSync } from 'node:fs';
 import { onTerminal, printable } from '../process/terminal-text.ts';
 import { displayWidth, padEnd } from './display-width.ts';
 import { roundedDuration } from './durations.ts';
@@ -19,6 +20,7 @@ const CODES: Readonly<Record<Colour, string>> = { bold: BOLD, red: RED, green: G
 
 /** An output stream: `process.stdout`, `process.stderr` or a test double. */
 export interface Sink {
+  readonly fd?: number | undefined;
   readonly isTTY?: boolean | undefined;
   readonly columns?: number | undefined;
   write(chunk: string | Uint8Array): boolean;
@@ -46,6 +48,15 @@ export class Output {
   /** Whether standard error is a terminal. */
   get hasNotesOnTerminal(): boolean {
     return this.#notes.isTTY === true;
+  }
+
+  /** For a secret: if standard output is a file, only its owner may use it from now on. */
+  makePrivate(): void {
+    const { fd } = this.#data;
+    if (fd === undefined) return;
+    // `bigint` avoids the bug of Node that `guardOutput` describes.
+    const file = fstatSync(fd, { bigint: true });
+    if (file.isFile() && (file.mode & 0o077n) !== 0n) fchmodSync(fd, 0o600);
   }
 
   /** Writes data with backpressure, so that a slow reader does not exhaust memory. */

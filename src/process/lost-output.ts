@@ -18,7 +18,9 @@ export function guardOutput(): void {
   // `bigint` works around a Node bug: after a plain `fstatSync` of a pipe, `require` fails to
   // resolve the next symlink.
   if (fstatSync(STDOUT, { bigint: true }).isFile()) {
-    Object.defineProperty(process, 'stdout', { value: fileOutput() });
+    Object.defineProperty(process, 'stdout', {
+      value: Object.assign(fileOutput(), { fd: STDOUT }),
+    });
   }
   let hasFailed = false;
   process.stdout.on('error', (error: Error) => {

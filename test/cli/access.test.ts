@@ -8,6 +8,7 @@ import {
   changeToken,
   listUsers,
   renewToken,
+  type RuleOptions,
   self,
 } from '../../src/cli/cluster/access.ts';
 import { startStore } from '../client/store.ts';
@@ -66,6 +67,21 @@ test('own leases and rates are set and shown, for tokens and users', async () =>
   expect(await run(admin, listUsers, '', {})).toContain(`${name}\t5\t2000`);
   expect(await run(admin, changeToken, name, { read })).toMatch(/^2: .*only --rate/);
   expect(await run(admin, changeToken, name, { byteRate: '0' })).toMatch(/^2: .*at least 1/);
-  await run(admin, changeToken, name, {});
+  await run(admin, changeToken, name, { rate: 'none' });
+  expect(await run(admin, listUsers, '', {})).toContain(`${name}\tany number\t2000`);
+  await run(admin, changeToken, name, { byteRate: 'none' });
   expect(await run(admin, listUsers, '', {})).toContain(`${name}\tany number\tany number`);
+});
+
+test('a change keeps what it does not name', async () => {
+  const { admin } = await setUp('1d');
+  const changed = async (options: RuleOptions): Promise<string> => {
+    expect(await run(admin, changeToken, 'web', options)).toMatch(/^0: /);
+    return /^web\t(.*)/m.exec(await run(admin, access, '', {}))?.[1] ?? '';
+  };
+  expect(await changed({ rate: '50', byteRate: '2kB' })).toBe('read keys\t50\tin 1 d\t2000');
+  expect(await changed({ write: ['keys:a/'] })).toBe('write keys:a/\t50\tin 1 d\t2000');
+  expect(await changed({ rate: 'none' })).toBe('write keys:a/\tany number\tin 1 d\t2000');
+  expect(await run(admin, changeToken, 'web', {})).toMatch(/^2: .*say what to change/);
+  expect(await run(admin, changeToken, 'none', { read })).toMatch(/^1: .*no token with this name/);
 });

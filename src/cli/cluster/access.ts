@@ -8,6 +8,7 @@ import type {
   OwnRule,
   Permissions,
   Rates,
+  Rule,
 } from '../../client/routes/auth.ts';
 import { USER_MARK } from '../../kv/access/users.ts';
 import { messageOf } from '../../runtime/errors.ts';
@@ -41,6 +42,7 @@ export interface RemoveOptions {
 const HEAD = ['TOKEN', 'MAY', 'REQUESTS/S', 'EXPIRES', 'BYTES/S'];
 const USERS_HEAD = ['USER', 'REQUESTS/S', 'BYTES/S'];
 const UNLIMITED = 'any number';
+const NONE = 'none';
 const CHECK = ['access'];
 
 export async function access({ session }: Call<object>): Promise<void> {
@@ -106,8 +108,11 @@ export async function addToken(
 ): Promise<void> {
   const { args, options, session } = call;
   const [name = ''] = args;
-  checkOutput(options);
-  const token = { name, ...rulesAndRate(options), ttl: durationOf('--ttl', options.ttl) };
+  const rules = rulesOf(options);
+  if (rules === undefined)
+    throw new UsageError('a token needs a rule: --read or --write, such as --write keys:app/');
+  const token = { name, rules, ...ratesIn(options), ttl: durationOf('--ttl', options.ttl) };
+  prepareOutput(call);
   const write = { undone: 'no token was created', check: CHECK };
   showToken(call, await session.write(write, ({ auth }, given) => auth.tokenAdd(token, given)));
   noteTtl(session, token.ttl);
@@ -115,10 +120,18 @@ export async function addToken(
     session.out.note('Warning: this token can renew itself, and make tokens that never expire.');
 }
 
+/** The API replaces rules and rates together, so this reads what the options do not name. */
 export async function changeToken({ args, options, session }: Call<RuleOptions>): Promise<void> {
   const name = tokenName(args);
+  const [named, rates] = [rulesOf(options), ratesIn(options)];
+  if (named === undefined && Object.keys(rates).length === 0)
+    throw new UsageError('say what to change:  --read, --write, --rate or --byte-rate');
   if (name.startsWith(USER_MARK)) return changeUser(session, name.slice(USER_MARK.length), options);
-  const permissions = rulesAndRate(options);
+  const current =
+    named !== undefined && hasBoth(rates)
+      ? { rules: named }
+      : await toKeep(session, 'token', () => findToken(session, name));
+  const permissions = { rules: named ?? current.rules, ...changedRates(current, rates) };
   const token = await session.write({ undone: 'not changed', check: CHECK }, ({ auth }, call) =>
     auth.tokenUpdate(name, permissions, call),
   );
@@ -132,19 +145,51 @@ async function changeUser(session: Session, name: string, options: RuleOptions):
     throw new UsageError(
       'a user takes only --rate and --byte-rate: "etcdctl role" changes its rights',
     );
-  const rates = ratesIn(options);
+  const find = async (): Promise<EtcdUser | undefined> => {
+    const { users } = await session.read(({ auth }, call) => auth.userList(call));
+    return users.find((one) => one.name === name);
+  };
+  const named = ratesIn(options);
+  const rates = hasBoth(named) ? named : changedRates(await toKeep(session, 'user', find), named);
   const write = { undone: 'not changed', check: ['access', 'users'] };
   const user = await session.write(write, ({ auth }, call) => auth.userSetRates(name, rates, call));
   if (session.isJson) return session.out.json(user);
   showUsers(session, [user]);
 }
 
+function hasBoth(rates: Rates): boolean {
+  return 'ratePerSecond' in rates && 'bytesPerSecond' in rates;
+}
+
+function changedRates(
+  { bytesPerSecond, ratePerSecond }: Partial<Permissions>,
+  named: Rates,
+): Rates {
+  return { ratePerSecond, bytesPerSecond, ...named };
+}
+
+async function toKeep<Found>(
+  session: Session,
+  kind: 'token' | 'user',
+  find: () => Promise<Found | undefined>,
+): Promise<Found> {
+  if (session.isCurl) {
+    throw new UsageError(
+      '--curl shows one request, which replaces everything',
+      `name ${kind === 'token' ? 'the rules, ' : ''}--rate and --byte-rate; "none" is no limit`,
+    );
+  }
+  const found = await find();
+  if (found !== undefined) return found;
+  throw new CommandError(EXIT.failed, `not changed: there is no ${kind} with this name`);
+}
+
 export async function renewToken(call: Call<ExpiryOptions & TokenFileOptions>): Promise<void> {
   const { args, options, session } = call;
   const name = tokenName(args);
-  checkOutput(options);
   const ttl = durationOf('--ttl', options.ttl);
   const overlap = durationOf('--overlap', options.overlap);
+  prepareOutput(call);
   // Read first: a token that renews itself may be refused afterwards.
   const before = session.isCurl ? undefined : await findToken(session, name);
   const issued = await session.write({ undone: 'not renewed', check: CHECK }, ({ auth }, given) =>
@@ -170,8 +215,18 @@ export async function removeToken({ args, options, session }: Call<RemoveOptions
 }
 
 /** Checks the output file before any change, because renewing a token revokes the old secret. */
-function checkOutput({ output }: TokenFileOptions): void {
-  if (output === undefined || output === '-') return;
+function prepareOutput({ options: { output }, session }: Call<TokenFileOptions>): void {
+  if (output === undefined || output === '-') {
+    try {
+      if (!session.isCurl) session.out.makePrivate();
+      return;
+    } catch (error) {
+      throw new UsageError(
+        `others can read the file of standard output, so no token has changed: ${messageOf(error)}`,
+        'name a new file:  --output FILE',
+      );
+    }
+  }
   if (existsSync(output))
     throw new UsageError(`--output: ${output} exists: name a new file, or - for standard output`);
   try {
@@ -212,6 +267,7 @@ function showToken({ options, session }: Call<TokenFileOptions>, issued: IssuedT
     try {
       createFile({ path: output, content: `${token}\n` });
     } catch (error) {
+      session.out.makePrivate();
       session.out.line(token);
       const why = messageOf(error);
       const hint = 'it is printed instead: keep it, because it cannot be shown again';
@@ -237,7 +293,8 @@ function durationOf(option: string, text: string | undefined): string | undefine
   return ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`;
 }
 
-function rulesAndRate({ read = [], write = [], ...rates }: RuleOptions): Permissions {
+/** Returns `undefined` if the options name no rule. */
+function rulesOf({ read = [], write = [] }: RuleOptions): readonly Rule[] | undefined {
   const open = [...read, ...write].find((what) => what === 'keys:' || what === 'locks:');
   if (open !== undefined) {
     const kind = open.slice(0, -1);
@@ -247,19 +304,19 @@ function rulesAndRate({ read = [], write = [], ...rates }: RuleOptions): Permiss
     ...read.map((what) => ruleOf('read', what)),
     ...write.map((what) => ruleOf('write', what)),
   ];
-  if (rules.length === 0) {
-    throw new UsageError('a token needs a rule: --read or --write, such as --write keys:app/');
-  }
-  return { rules, ...ratesIn(rates) };
+  return rules.length === 0 ? undefined : rules;
 }
 
+/** Has a field for each rate that the options name. It is `undefined` for no limit. */
 function ratesIn({ byteRate, rate }: RuleOptions): Rates {
-  const bytesPerSecond = byteRate === undefined ? undefined : parseSize('--byte-rate', byteRate);
-  if (bytesPerSecond === 0)
-    throw new UsageError('--byte-rate must be at least 1; leave it out for no limit');
+  const bytes =
+    byteRate === undefined || byteRate === NONE ? undefined : parseSize('--byte-rate', byteRate);
+  if (bytes === 0) throw new UsageError('--byte-rate must be at least 1, or none for no limit');
   return {
-    ratePerSecond: rate === undefined ? undefined : parseWhole('--rate', rate, 1),
-    bytesPerSecond,
+    ...(rate !== undefined && {
+      ratePerSecond: rate === NONE ? undefined : parseWhole('--rate', rate, 1),
+    }),
+    ...(byteRate !== undefined && { bytesPerSecond: bytes }),
   };
 }
 

@@ -23,7 +23,7 @@ const TEXT = texts(
     } satisfies Record<Part, string>,
     prefix: 'Prefix',
     prefix64: 'Prefix in base64url',
-    all: 'Prefix, or empty for all',
+    all: 'All of them',
     add: 'Add a right',
     remove: 'Remove',
     none: 'Without a right, the token can do nothing.',
@@ -51,7 +51,7 @@ const TEXT = texts(
     },
     prefix: '前缀',
     prefix64: '前缀（base64url）',
-    all: '前缀，留空表示全部',
+    all: '全部',
     add: '添加权限',
     remove: '删除',
     none: '未授予任何权限，该令牌将无法执行任何操作。',
@@ -64,9 +64,20 @@ const TEXT = texts(
   },
 );
 
-export const NEW_RULE: Rule = { allow: 'read', part: 'keys', prefix: '', isBinary: false };
+export interface RuleDraft extends Rule {
+  /** An empty prefix stands for everything only once the user has chosen that. */
+  readonly needsPrefix?: boolean;
+}
 
-export function RuleFields({ rules }: { readonly rules: Signal<Rule[]> }): JSX.Element {
+export const NEW_RULE: RuleDraft = {
+  allow: 'read',
+  part: 'keys',
+  prefix: '',
+  isBinary: false,
+  needsPrefix: true,
+};
+
+export function RuleFields({ rules }: { readonly rules: Signal<RuleDraft[]> }): JSX.Element {
   const text = TEXT.value;
   const adder = useRef<HTMLButtonElement>(null);
   const remove = (at: number): void => {
@@ -99,14 +110,14 @@ export function RuleFields({ rules }: { readonly rules: Signal<Rule[]> }): JSX.E
 }
 
 interface RuleRowProps {
-  readonly rule: Rule;
+  readonly rule: RuleDraft;
   readonly label: string;
-  readonly onChange: (changed: Partial<Rule>) => void;
+  readonly onChange: (changed: Partial<RuleDraft>) => void;
   readonly onRemove: () => void;
 }
 
 function RuleRow({ label, onChange, onRemove, rule }: RuleRowProps): JSX.Element {
-  const { allow, isBinary, part, prefix } = rule;
+  const { allow, isBinary, needsPrefix = false, part, prefix } = rule;
   const text = TEXT.value;
   const hasPrefix = part === 'keys' || part === 'locks';
   return (
@@ -138,15 +149,28 @@ function RuleRow({ label, onChange, onRemove, rule }: RuleRowProps): JSX.Element
       {hasPrefix ? (
         <input
           aria-label={isBinary ? text.prefix64 : text.prefix}
-          placeholder={text.all}
+          placeholder={text.prefix}
+          required={needsPrefix}
           value={prefix}
           autocomplete="off"
           autocapitalize="off"
           spellcheck={false}
-          onInput={({ currentTarget: { value } }) => onChange({ prefix: value })}
+          onInput={({ currentTarget: { value } }) => onChange({ prefix: value, needsPrefix: true })}
         />
       ) : (
         <p class="fine">{allow === 'write' && text.reaches[part]}</p>
+      )}
+      {hasPrefix && (
+        <label>
+          <input
+            type="checkbox"
+            checked={prefix === '' && !needsPrefix}
+            onChange={({ currentTarget: { checked } }) =>
+              onChange({ prefix: '', needsPrefix: !checked })
+            }
+          />
+          {text.all}
+        </label>
       )}
       <button type="button" class="small quiet" onClick={onRemove}>
         {text.remove}

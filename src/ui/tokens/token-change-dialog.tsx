@@ -18,7 +18,7 @@ import { send } from '../kit/connection.ts';
 import { jsonOfRule, ruleOf } from '../kit/rules.ts';
 import { TtlField } from '../kit/ttl-field.tsx';
 import { parseRates, RateFields, typedRates } from './rates.tsx';
-import { NEW_RULE, RuleFields } from './rule-fields.tsx';
+import { NEW_RULE, type RuleDraft, RuleFields } from './rule-fields.tsx';
 
 const TEXT = texts(
   {
@@ -109,7 +109,7 @@ export function TokenChangeDialog({ change, onClose, onDone }: DialogProps): JSX
   const text = TEXT.value;
   const action = useAction();
   const name = useSignal(token?.name ?? '');
-  const rules = useSignal(token?.rules.map(ruleOf) ?? [NEW_RULE]);
+  const rules = useSignal<RuleDraft[]>(token?.rules.map(ruleOf) ?? [NEW_RULE]);
   const typed = useSignal(typedRates(token));
   const ttl = useSignal('');
   const overlap = useSignal('');
