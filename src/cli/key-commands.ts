@@ -129,7 +129,10 @@ export function addKeyCommands(program: StrictCommand): void {
         '"true" for the last. To keep a file up to date, use "synod render".',
       examples: [
         ['watch --prefix config/', ''],
-        [`watch --prefix app/ -- sh -c '! $SYNOD_LAST || ./notify'`, 'once for each revision'],
+        [
+          `watch --prefix app/ --stdin -- sh -c '! $SYNOD_LAST || ./notify'`,
+          'once for each revision',
+        ],
         ['watch greeting --since 42', 'everything after revision 42, then what follows'],
       ],
     },
@@ -142,7 +145,8 @@ export function addKeyCommands(program: StrictCommand): void {
     .option('--all', 'watch every key')
     .option('--since <revision>', 'begin after this revision, instead of now')
     .option('--initial', 'report the existing keys first')
-    .option('--count <N>', 'end after this many changes');
+    .option('--count <N>', 'end after this many changes')
+    .option('--stdin', 'set no SYNOD_VALUE, so that values may be large or binary');
   runs(
     withKey64(withEnds(watch, { mayBeEmpty: true })),
     async () => (await import('./keys/watch.ts')).watch,
@@ -201,12 +205,12 @@ export function addKeyCommands(program: StrictCommand): void {
       summary: 'write keys from "export", etcd or Consul',
       description:
         'FILE is from "synod export", "consul kv export" or "etcdctl get -w json". Keys that differ ' +
-        'are replaced, unless they have a lease; others stay as they are. From a running etcd or Consul, ' +
+        'are replaced, unless they have a lease: the exit status is then 4. From a running etcd or Consul, ' +
         'a repeated import writes what differs and deletes the copies of deleted keys. It leaves ' +
         'alone what Synod clients wrote.',
       examples: [
         ['import config.ndjson', ''],
-        ['import config.ndjson --dry-run', 'only check the file'],
+        ['import config.ndjson --dry-run', 'only check and count'],
         ['import --from-etcd http://10.0.0.1:2379', 'with leases'],
         ['import --from-consul http://10.0.0.1:8500', 'with flags'],
       ],

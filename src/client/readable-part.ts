@@ -9,10 +9,21 @@ import { SynodError } from './errors.ts';
 import type { Key } from './names.ts';
 import type { CallOptions, Requests } from './requests.ts';
 import { AUTH, type OwnRule } from './routes/auth.ts';
-import { send } from './routes/call.ts';
+import { type BufferedCall, send } from './routes/call.ts';
 
 export const READABLE = 'synod-readable';
 export const ALL = 'all';
+
+/** Calls `onPart` if the response to a list lacks keys that the token may not read. */
+export function ifPartial<Page>(list: BufferedCall<Page>, onPart: () => void): BufferedCall<Page> {
+  return {
+    ...list,
+    parse(response) {
+      if ((response.header(READABLE) ?? ALL) !== ALL) onPart();
+      return list.parse(response);
+    },
+  };
+}
 
 export class ReadablePart {
   readonly #requests: Requests;

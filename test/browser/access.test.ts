@@ -205,6 +205,9 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
     await view.fill('Name', 'guest');
     await view.fill('Time to live', '250h');
     await view.press('Create the token');
+    expect(await view.tab.locator('.tokens-rule input:invalid:focus').count()).toBe(1);
+    await view.tab.getByLabel('All of them').check();
+    await view.press('Create the token');
     const old = await view.tab.locator('.notice:focus code').innerText();
     await row.getByText('10 days').waitFor();
     await row.getByRole('button', { name: 'Renew' }).click();
@@ -267,6 +270,7 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
     await tokenFor('taken', []);
     const view = await openWith(ADMIN, 'tokens');
     await view.press('New token');
+    await view.tab.getByLabel('All of them').check();
     for (const [label, value, problem] of [
       ['Name', 'My Shop', 'Use at most 64 lower-case letters'],
       ['Name', 'admin', 'is reserved'],
@@ -437,6 +441,7 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
     const view = await openWith(ADMIN, 'tokens');
     await view.press('New token');
     await view.fill('Name', 'printed');
+    await view.tab.getByLabel('All of them').check();
     for (const [label, ambiguous, printed] of [
       ['Requests a second', '1,5', '10,000'],
       ['Written bytes a second', '1.500 KiB', '1.5 MiB/s'],
@@ -455,6 +460,16 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
       bytesPerSecond: 1_572_864,
       ttl: '7500s',
     });
+  });
+
+  test('exports no folder that the token may read only in part', async () => {
+    const store = storeOf(page(), ADMIN);
+    for (const key of ['part/open/a', 'part/secret']) await store.put(key, 'x');
+    const token = await tokenFor('part', [{ allow: 'read', keys: 'part/open/' }]);
+    const view = await openWith(token, 'keys?prefix=part/');
+    await view.press('Export the folder');
+    await view.sees('may read only a part of this folder');
+    expect(await view.tab.getByText('No file was saved.').count()).toBe(1);
   });
 
   test('offers only what the token allows', async () => {

@@ -91,7 +91,15 @@ test('copies keys and flags from Consul, and catches up', async ({ skip }) => {
   expect((await store.get('app/世界 ?#%'))?.contentType).toContain(`; flags=${MAX_FLAGS}`);
 
   // The anonymous token sees no key, which must not look like a reason to delete all copies.
-  expect((await copyWith('anonymous')).status).not.toBe(0);
+  expect((await copyWith('anonymous', '--yes')).status).toBe(4);
+  const Rules = 'key_prefix "app/" { policy = "read" } key "app/lock" { policy = "deny" }';
+  await send('PUT', 'acl/policy', JSON.stringify({ Name: 'part', Rules }));
+  const SecretID = TOKEN.replace('1', '8');
+  await send('PUT', 'acl/token', JSON.stringify({ SecretID, Policies: [{ Name: 'part' }] }));
+  expect(await copyWith(SecretID, '--yes')).toMatchObject({
+    status: 4,
+    stderr: expect.stringContaining('hiding them:\n  "app/lock"\n'),
+  });
   expect(await store.count()).toBe(3);
 
   await send('DELETE', 'kv/app/lock');

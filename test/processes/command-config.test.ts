@@ -62,7 +62,8 @@ test('apply writes what diff shows, in one revision that its undo reverses', asy
     ...failure(9, 'lease or a TTL: a/live'),
     stdout: 'add\ta/new\n  +no\nremove\ta/old\n  -x\nchange\ta/text\n   one\n  -two\n  +2\n',
   });
-  const { stderr, stdout } = await run('apply a.yaml --prefix a/ --prune');
+  const { status, stderr, stdout } = await run('apply a.yaml --prefix a/ --prune');
+  expect([status, stdout]).toEqual([4, expect.stringContaining('incomplete\t1 added')]);
   const revision = Number(/revision (\d+)/.exec(stdout)?.[1]);
   const revisions = async () =>
     Object.fromEntries(
@@ -74,7 +75,9 @@ test('apply writes what diff shows, in one revision that its undo reverses', asy
     'a/new': revision,
     'a/live': revision - 1,
   });
-  expect(await run('diff a.yaml --prefix a/ --prune')).toMatchObject({ status: 0, stdout: '' });
+  expect(await run('diff a.yaml --prefix a/ --prune')).toMatchObject({ status: 9, stdout: '' });
+  write('b.yaml', 'same: 1\ntext: "one\\n2\\n"\nnew: no\n');
+  expect(await run('diff b.yaml --prefix a/ --prune')).toMatchObject({ status: 0, stdout: '' });
   await run(`${/To undo this: +synod (.*)/.exec(stderr)?.[1]} --yes`);
   expect(await revisions()).toMatchObject({ 'a/text': revision + 1, 'a/old': revision + 1 });
 

@@ -194,10 +194,10 @@ describe('keys', () => {
     });
   });
 
-  test('the command of a watch gets no inherited SYNOD_VALUE for a binary value', async () => {
+  test('the command of a watch gets no inherited SYNOD_VALUE with --stdin', async () => {
     await withInput(Uint8Array.of(0, 255), 'put', 'watched/binary', '-');
     const script = 'echo "${SYNOD_VALUE-unset}"; exit 9';
-    const watch = ['watch', 'watched/binary', '--initial', '--', 'sh', '-c', script];
+    const watch = ['watch', 'watched/binary', '--initial', '--stdin', '--', 'sh', '-c', script];
     const ran = await command().run(watch, { env: { SYNOD_VALUE: 'inherited' } });
     expect(ran).toMatchObject({ status: 9, stdout: 'unset\n' });
   });

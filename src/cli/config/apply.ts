@@ -25,7 +25,7 @@ export async function apply(call: Call<ApplyOptions>): Promise<void> {
   const { options, session } = call;
   const { isJson, out } = session;
   const note = noteOf(options);
-  const { changes, counts } = await makePlan(call);
+  const { changes, counts, skipped } = await makePlan(call);
   const batches = batchesOf(changes);
   if (batches.length > 1 && options.batches !== true) {
     throw new CommandError(
@@ -53,12 +53,21 @@ export async function apply(call: Call<ApplyOptions>): Promise<void> {
     );
   }
   const [revision, undo] = [revisions.at(-1), undoOf(revisions) || undefined];
-  if (isJson) return out.json({ ...counts, revision, undo });
   const shown = (['added', 'changed', 'removed', 'unchanged'] as const).map((name) =>
     amount(counts[name], name),
   );
-  out.fields('ok', ...shown, ...(revision === undefined ? [] : [`revision ${revision}`]));
-  if (undo !== undefined) out.note(`To undo this:  ${undo}`);
+  if (isJson) out.json({ ...counts, revision, undo });
+  else {
+    const at = revision === undefined ? [] : [`revision ${revision}`];
+    out.fields(skipped === 0 ? 'ok' : 'incomplete', ...shown, ...at);
+    if (undo !== undefined) out.note(`To undo this:  ${undo}`);
+  }
+  if (skipped === 0) return;
+  throw new CommandError(
+    EXIT.conditionFailed,
+    `incomplete: ${keyCount(skipped)} with a lease or a TTL kept another value`,
+    ['delete such a key first, or take it out of the source'],
+  );
 }
 
 function noteOf({ note }: ApplyOptions): string | undefined {

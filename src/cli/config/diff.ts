@@ -15,7 +15,7 @@ export async function diff(
   call: Call<PlanOptions & { readonly brief?: boolean }>,
 ): Promise<number> {
   const { isJson, out } = call.session;
-  const { changes, counts, revision } = await makePlan(call);
+  const { changes, counts, revision, skipped } = await makePlan(call);
   for (const change of changes) {
     const [{ action }, key] = [change, keyJson(change.key)];
     const lines = call.options.brief === true ? undefined : linesOf(change);
@@ -32,7 +32,7 @@ export async function diff(
     out.note(
       `${amount(added, 'to add')}, ${amount(changed, 'to change')}, ${amount(removed, 'to remove')}, ${amount(unchanged, 'unchanged')}, as of revision ${revision}`,
     );
-  return changes.length === 0 ? EXIT.done : EXIT.differs;
+  return changes.length + skipped === 0 ? EXIT.done : EXIT.differs;
 }
 
 function linesOf({ after, before }: Change): readonly string[] {

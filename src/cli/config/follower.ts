@@ -5,10 +5,11 @@ import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { printable } from '../../process/terminal-text.ts';
 import { messageOf } from '../../runtime/errors.ts';
 import { parseDuration, parseWait } from '../durations.ts';
+import { partlyReadable } from '../keys/partial-lists.ts';
 import { refuseBeside } from '../option-pairs.ts';
 import type { Session } from '../session.ts';
 import type { VariableOptions } from './names.ts';
-import { checkPrefix, partlyReadable, type PrefixesRead, readPrefixes } from './prefixes.ts';
+import { checkPrefix, type PrefixesRead, readPrefixes } from './prefixes.ts';
 
 export interface FollowOptions extends VariableOptions {
   readonly prefix?: readonly string[];

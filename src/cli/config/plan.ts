@@ -29,6 +29,8 @@ export interface Change {
 export interface Plan {
   readonly revision: number;
   readonly changes: readonly Change[];
+  /** How many keys differ from the source, and cannot be written because they expire. */
+  readonly skipped: number;
   readonly counts: Readonly<
     Record<'added' | 'changed' | 'removed' | 'unchanged' | 'leased', number>
   >;
@@ -61,7 +63,7 @@ export async function makePlan({
   const others = new Map(items.map((item) => [idOf(item.keyBytes), item]));
   const changes: Change[] = [];
   const leased: Uint8Array[] = [];
-  let unchanged = 0;
+  let [unchanged, skipped] = [0, 0];
   for (const after of source.format === 'env' ? withStoredNames(source, items) : source.keys) {
     const { contentType, key, value } = after;
     if (key.length === 0 || key.length > MAX_KEY_BYTES)
@@ -71,13 +73,14 @@ export async function makePlan({
       );
     const before = others.get(idOf(key));
     others.delete(idOf(key));
-    if (after.expires === true || before?.ttlMs !== undefined) leased.push(key);
-    else if (
-      before &&
+    const isSame =
+      before !== undefined &&
       value.equals(before.bytes) &&
-      (contentType ?? before.contentType) === before.contentType
-    )
-      unchanged += 1;
+      (contentType ?? before.contentType) === before.contentType;
+    if (after.expires === true || before?.ttlMs !== undefined) {
+      leased.push(key);
+      if (after.expires !== true && !isSame) skipped += 1;
+    } else if (isSame) unchanged += 1;
     else changes.push({ action: before ? 'change' : 'add', key, before, after });
   }
   for (const before of prune ? others.values() : []) {
@@ -96,6 +99,7 @@ export async function makePlan({
   return {
     revision,
     changes: changes.toSorted((a, b) => a.key.compare(b.key)),
+    skipped,
     counts: {
       added: count('add'),
       changed: count('change'),

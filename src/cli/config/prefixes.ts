@@ -1,8 +1,8 @@
 /** Reads whole prefixes at one revision. */
 import { Item } from '../../client/item.ts';
-import { ALL, READABLE } from '../../client/readable-part.ts';
 import { KV } from '../../client/routes/kv.ts';
-import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
+import { UsageError } from '../../process/exit-status.ts';
+import { whole } from '../keys/partial-lists.ts';
 import type { Session } from '../session.ts';
 
 export interface Prefix {
@@ -21,13 +21,6 @@ export function checkPrefix(prefix: string): void {
   throw new UsageError(
     `--prefix: end it with a separator, as in "${prefix.replace(/\/?\*$/, '')}/"`,
   );
-}
-
-/** A list silently leaves out the keys that a token may not read, which would look deleted. */
-export function partlyReadable(prefix: string): CommandError {
-  return new CommandError(EXIT.notAllowed, `this token may read only a part of "${prefix}"`, [
-    'give it "read" on all of it, or name narrower prefixes',
-  ]);
 }
 
 export async function readPrefixes(
@@ -49,16 +42,9 @@ export async function readPrefixes(
               { prefix },
               { revision: pinned, consistency: 'linearizable', ...call },
             );
-            return client.send({
-              ...list,
-              parse(response) {
-                const isWhole = (response.header(READABLE) ?? ALL) === ALL;
-                return { isWhole, ...list.parse(response) };
-              },
-            });
+            return client.send(whole(list, prefix));
           });
     for await (const page of pages) {
-      if (!page.isWhole) throw partlyReadable(prefix);
       revision ??= page.revision;
       for (const json of page.items) items.push(new Item({ ...json }));
     }

@@ -1,9 +1,11 @@
 /** `synod export`: one line of JSON for each key, which `synod import` reads. */
+import { KV } from '../../client/routes/kv.ts';
 import { UsageError } from '../../process/exit-status.ts';
 import { needWholeOutput } from '../../process/lost-output.ts';
 import type { SavedKeys } from '../backup/saved-keys.ts';
 import { orFromBackup } from './from-backup.ts';
 import { noteWildcard } from './meant-prefix.ts';
+import { whole } from './partial-lists.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { keyCount, Progress } from '../progress.ts';
@@ -29,8 +31,10 @@ async function printKeys(
   let at = 0;
   const pages =
     saved?.pages({ prefix }) ??
-    session.pages(({ kv }, call) =>
-      kv.range({ prefix }, { revision, consistency: 'linearizable', ...call }),
+    session.pages((client, call) =>
+      client.send(
+        whole(KV.range({ prefix }, { revision, consistency: 'linearizable', ...call }), prefix),
+      ),
     );
   for await (const page of pages) {
     const { items } = page;

@@ -2,10 +2,11 @@
 import { isUtf8 } from 'node:buffer';
 import { isObject } from '../../client/json.ts';
 import type { ReadOptions } from '../../client/options.ts';
-import type { ItemJson } from '../../client/routes/kv.ts';
+import { type ItemJson, KV } from '../../client/routes/kv.ts';
 import type { SavedKeys } from '../backup/saved-keys.ts';
 import { orFromBackup } from './from-backup.ts';
 import { keyHints, noteWildcard } from './meant-prefix.ts';
+import { visible } from './partial-lists.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
@@ -43,7 +44,9 @@ async function printKey(
     const prefix = key === '' ? '' : keyArgument(key, options);
     const pages =
       saved?.pages({ prefix }) ??
-      session.pages(({ kv }, call) => kv.range({ prefix }, { ...wanted, ...call }));
+      session.pages((client, call) =>
+        client.send(visible(KV.range({ prefix }, { ...wanted, ...call }), out)),
+      );
     let isEmpty = true;
     for await (const { items } of pages) {
       isEmpty &&= items.length === 0;

@@ -1,6 +1,6 @@
 /** `synod import`: checks a whole file, and then writes its keys, several hundred at a time. */
 import { durationMs } from '../../client/duration.ts';
-import { SynodError } from '../../client/client.ts';
+import { ConditionFailed, SynodError } from '../../client/client.ts';
 import { numberIn } from '../../client/json.ts';
 import type { Call } from '../command-tree.ts';
 import { parseDuration } from '../durations.ts';
@@ -9,7 +9,7 @@ import { flagOf } from '../option-pairs.ts';
 import { amount, Progress } from '../progress.ts';
 import type { Session } from '../session.ts';
 import type { CopyOptions } from './copy/copy-options.ts';
-import { type ImportedKey, type ImportedPut, ImportFile, type Leased } from './import-file.ts';
+import { type ImportedKey, ImportFile, type Leased } from './import-file.ts';
 import { refusal } from './import-formats.ts';
 import { type ImportInput, openImportInput } from './import-input.ts';
 import { isUnchanged, storedItems } from './stored-items.ts';
@@ -19,11 +19,11 @@ export interface ImportOptions extends CopyOptions {
   readonly leased?: string;
 }
 
-/** Batch sizes, well below the limits of a transaction. */
+/** Batch sizes. A transaction allows 1,000 guards and actions, and each key needs two. */
 const BATCH_ITEMS = 500;
 const BATCH_CHARS = 1_000_000;
-/** The default of `limits.valueBytes`. */
-const USUAL_VALUE_BYTES = 1_048_576;
+/** How often a batch is compared and sent while other clients change its keys. */
+const ATTEMPTS = 5;
 
 export async function importKeys(call: Call<ImportOptions>): Promise<number | void> {
   const { args, options, session } = call;
@@ -38,14 +38,26 @@ export async function importKeys(call: Call<ImportOptions>): Promise<number | vo
     throw new UsageError(`${flagOf(stray)} needs --from-etcd or --from-consul`);
   if (dryRun && session.isCurl)
     throw new UsageError('--curl has no effect with --dry-run: keep one');
-  const job = { session, leased: leasedOf(options.leased), input: await openImportInput(args[0]) };
+  const job = {
+    session,
+    dryRun,
+    leased: leasedOf(options.leased),
+    input: await openImportInput(args[0]),
+  };
   try {
-    const count = await check(job, dryRun);
-    const { leased = 0, unchanged = 0 } = dryRun ? {} : await write(job, count);
+    const count = await check(job);
+    const { leased, unchanged } = await write(job, count);
     const others = { ...(unchanged > 0 && { unchanged }), ...(leased > 0 && { leased }) };
-    if (session.isJson) return session.out.json({ keys: count - leased, dryRun, ...others });
-    session.out.fields(keys(count - leased), dryRun ? 'can be imported' : 'imported');
-    if (unchanged > 0) session.out.note(`${keys(unchanged)} had that value already.`);
+    if (session.isJson) session.out.json({ keys: count - leased, dryRun, ...others });
+    else {
+      session.out.fields(keys(count - leased), dryRun ? 'can be imported' : 'imported');
+      if (unchanged > 0) session.out.note(`${keys(unchanged)} had that value already.`);
+    }
+    if (leased > 0) {
+      throw new CommandError(EXIT.conditionFailed, `incomplete: a lease holds ${keys(leased)}`, [
+        'import the file again when the lease has ended, or take those keys out of it',
+      ]);
+    }
   } finally {
     await job.input.close();
   }
@@ -59,12 +71,13 @@ function leasedOf(text: string | undefined): Leased | undefined {
 
 interface Job {
   readonly session: Session;
+  readonly dryRun: boolean;
   readonly input: ImportInput;
   readonly leased: Leased | undefined;
 }
 
 /** Validates the whole input, and resolves to the number of keys. */
-async function check({ input, leased, session }: Job, isDry: boolean): Promise<number> {
+async function check({ input, leased, session }: Job): Promise<number> {
   const file = new ImportFile(leased);
   const progress = new Progress(session.out, { unit: 'keys checked' });
   let count = 0;
@@ -75,9 +88,7 @@ async function check({ input, leased, session }: Job, isDry: boolean): Promise<n
       if (bytes > largest.bytes) largest = { bytes, key };
       progress.at((count += 1));
     }
-    // A dry run contacts the cluster only if a value may be too large for it.
-    const asks = !session.isCurl && (!isDry || largest.bytes > USUAL_VALUE_BYTES);
-    const most = asks ? await maxValueBytes(session) : Infinity;
+    const most = session.isCurl ? Infinity : await maxValueBytes(session);
     if (largest.key !== undefined && largest.bytes > most) {
       const problem = `the value has ${largest.bytes} bytes; at most ${most} are allowed`;
       throw refusal(largest.key.place, problem, ['remove the key, or raise limits.valueBytes']);
@@ -103,9 +114,13 @@ export async function maxValueBytes(session: Session): Promise<number> {
   }
 }
 
-async function write({ input, leased, session }: Job, total: number): Promise<Batch['skipped']> {
-  const progress = new Progress(session.out, { unit: 'keys written', total });
-  const batch = new Batch(session, total);
+async function write(job: Job, total: number): Promise<Batch['skipped']> {
+  const { dryRun, input, leased, session } = job;
+  const progress = new Progress(session.out, {
+    unit: dryRun ? 'keys compared' : 'keys written',
+    total,
+  });
+  const batch = new Batch(job, total);
   try {
     for await (const key of new ImportFile(leased).keys(input.read())) {
       await batch.add(key);
@@ -114,7 +129,7 @@ async function write({ input, leased, session }: Job, total: number): Promise<Ba
     await batch.flush();
     return batch.skipped;
   } catch (error) {
-    if (batch.written === 0) throw error;
+    if (dryRun || batch.written === 0) throw error;
     throw withHint(
       error,
       `${keys(batch.written)} of the file were written before; importing it again is safe`,
@@ -133,16 +148,23 @@ function keys(count: number): string {
   return amount(count, count === 1 ? 'key' : 'keys');
 }
 
+interface ComparedKey extends ImportedKey {
+  /** The key's revision when it was read, or 0 if it did not exist. */
+  readonly revision?: number;
+}
+
 /** Batches puts into transactions. A transaction can write each key only once. */
 class Batch {
   readonly #session: Session;
+  readonly #isDry: boolean;
   readonly #total: number;
   readonly #keys = new Map<string, ImportedKey>();
   #chars = 0;
   written = 0;
   readonly skipped = { unchanged: 0, leased: 0 };
 
-  constructor(session: Session, total: number) {
+  constructor({ dryRun, session }: Job, total: number) {
+    this.#isDry = dryRun;
     this.#session = session;
     this.#total = total;
   }
@@ -163,8 +185,7 @@ class Batch {
       throw new UsageError('--curl shows one request, and this file needs several');
     }
     try {
-      const changed = this.#session.isCurl ? all : await this.#changedOf(all);
-      if (changed[0] !== undefined) await this.#send(changed[0].put, changed);
+      await this.#write(all);
     } catch (error) {
       if (!(error instanceof CommandError) || error.status === EXIT.unknown) throw error;
       const message = `from line ${first.place.line()} on, ${error.message}`;
@@ -175,39 +196,59 @@ class Batch {
     this.#chars = 0;
   }
 
+  async #write(all: readonly ImportedKey[], attempt = 1): Promise<void> {
+    const changed = this.#session.isCurl ? all : await this.#changedOf(all);
+    if (this.#isDry || changed[0] === undefined) return;
+    try {
+      await this.#send(changed[0], changed);
+    } catch (error) {
+      const isOutdated = error instanceof CommandError && error.cause instanceof ConditionFailed;
+      if (!isOutdated || attempt === ATTEMPTS) throw error;
+      await this.#write(changed, attempt + 1);
+    }
+  }
+
   /** Writing the others would wake watchers for nothing, or take a live key from its lease. */
-  async #changedOf(all: readonly ImportedKey[]): Promise<readonly ImportedKey[]> {
+  async #changedOf(all: readonly ImportedKey[]): Promise<readonly ComparedKey[]> {
     const items = await storedItems(
       this.#session,
       all.map(({ put }) => put.key64),
     );
-    return all.filter((key, at) => {
+    return all.flatMap((key, at) => {
       const item = items[at];
-      if (item === undefined) return true;
+      const compared = { place: key.place, put: key.put, revision: item?.revision ?? 0 };
+      if (item === undefined) return compared;
       if (isUnchanged(key, item)) this.skipped.unchanged += 1;
-      else if (item.lease === undefined) return true;
+      else if (item.lease === undefined) return compared;
       else {
         this.skipped.leased += 1;
-        this.#session.out.note(
-          `Warning: left alone, because it has a lease: ${printable(item.key)}`,
-        );
+        this.#session.out.note(`left alone, because it has a lease: ${printable(item.key)}`);
       }
-      return false;
+      return [];
     });
   }
 
-  /** Sends the batch. A value too large for a transaction is sent as a plain put. */
-  #send(first: ImportedPut, all: readonly ImportedKey[]): Promise<unknown> {
+  /**
+   * Sends the batch, which fails if a key has gained a lease since it was read. A value too large
+   * for a transaction is sent as a plain put.
+   */
+  #send({ put: first, revision }: ComparedKey, all: readonly ImportedKey[]): Promise<unknown> {
     const undone = 'nothing was written';
     if (this.#chars > BATCH_CHARS) {
       const { contentType = 'application/octet-stream', encoding, key64, ttl, value } = first;
       const [key, body] = [Buffer.from(key64, 'base64url'), Buffer.from(value, encoding)];
       return this.#session.write({ undone }, ({ kv }, call) =>
-        kv.put(key, body, { contentType, ttl, ...call }),
+        kv.put(key, body, {
+          contentType,
+          ttl,
+          ...(revision !== undefined && { ifRevision: revision }),
+          ...call,
+        }),
       );
     }
+    const guards = all.map(({ put }) => ({ key64: put.key64, lease: null }));
     // oxlint-disable-next-line no-thenable -- `then` is a field of the transaction API
-    const json = JSON.stringify({ then: all.map(({ put }) => put) });
+    const json = JSON.stringify({ if: guards, then: all.map(({ put }) => put) });
     return this.#session.write({ undone }, ({ kv }, call) => kv.txn(json, call));
   }
 }

@@ -2,10 +2,11 @@
 import type { Selection } from '../../client/client.ts';
 import { isObject } from '../../client/json.ts';
 import type { ReadOptions } from '../../client/options.ts';
-import type { RangePage } from '../../client/routes/kv.ts';
+import { KV, type RangePage } from '../../client/routes/kv.ts';
 import type { SavedKeys } from '../backup/saved-keys.ts';
 import { orFromBackup } from './from-backup.ts';
 import { noteWildcard } from './meant-prefix.ts';
+import { visible } from './partial-lists.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { refuseBeside } from '../option-pairs.ts';
@@ -63,7 +64,9 @@ async function listKeys(
   if (count) {
     const counted = saved
       ? await countIn(saved, range)
-      : await session.read(({ kv }, call) => kv.count(range, { ...at, ...call }));
+      : await session.read((client, call) =>
+          client.send(visible(KV.count(range, { ...at, ...call }), session.out)),
+        );
     if (counted.count === 0) noteWildcard({ session }, 'ls', prefix);
     return session.out.json(session.isJson ? counted : counted.count);
   }
@@ -73,9 +76,10 @@ async function listKeys(
   let isFirst = true;
   const pages =
     saved?.pages(range, { delimiter: delimiter ?? '', limit: left }) ??
-    session.pages<RangePage<unknown>>(({ kv }, call) =>
-      (isShort ? kv.keys : kv.range)(range, { ...at, delimiter, limit, ...call }),
-    );
+    session.pages<RangePage<unknown>>((client, call) => {
+      const page = (isShort ? KV.keys : KV.range)(range, { ...at, delimiter, limit, ...call });
+      return client.send(visible<RangePage<unknown>>(page, session.out));
+    });
   for await (const page of pages) {
     const entries = entriesOf(page).slice(0, left);
     left -= entries.length;

@@ -24,6 +24,8 @@ export interface WatchOptions extends KeyOptions {
   /** Reports the existing keys first, before any changes. */
   readonly initial?: boolean;
   readonly count?: string;
+  /** The command gets the value only on standard input. */
+  readonly stdin?: boolean;
 }
 
 interface Change {
@@ -35,14 +37,15 @@ interface Change {
   readonly isLast: boolean;
 }
 
-/** Maximum size of `SYNOD_VALUE`: Linux limits an environment variable to 128 kB. */
-const MAX_VALUE_BYTES = 100_000;
+/** Maximum size of `SYNOD_VALUE`: Linux limits an environment variable to 128 KiB, with its name. */
+const MAX_VALUE_BYTES = 131_000;
 
 export async function watch(call: Call<WatchOptions>): Promise<number> {
   const { options, program, session } = call;
   const count = options.count === undefined ? Infinity : parseWhole('--count', options.count, 1);
   const changes = firstOf(changesOf(call), count);
   if (program.length > 0) return runForEach(call, changes);
+  if (options.stdin === true) throw new UsageError('--stdin has no effect without a COMMAND');
   for await (const change of changes) {
     if (session.isJson) session.out.json(change.json);
     else session.out.fields(...fieldsOf(change, session.out));
@@ -162,10 +165,19 @@ function resumeHints({ initial }: WatchOptions, { revision }: Change): readonly 
   return [`repeat this revision:  --since ${revision - 1}`, skip];
 }
 
-function programFor({ program, session }: Call<WatchOptions>, change: Change): Program {
+function programFor({ options, program, session }: Call<WatchOptions>, change: Change): Program {
   const { item, json, revision, type } = change;
   const value = item?.bytes ?? new Uint8Array();
-  const isShort = value.length <= MAX_VALUE_BYTES && isUtf8(value) && !value.includes(0);
+  const isText = isUtf8(value) && !value.includes(0);
+  // A shell would read a missing variable as an empty value.
+  if (options.stdin !== true && (!isText || value.length > MAX_VALUE_BYTES)) {
+    const why = isText ? `has ${value.length} bytes` : 'is not text';
+    throw new CommandError(
+      EXIT.failed,
+      `the value of "${printable(shownKey(json))}" ${why}, so SYNOD_VALUE cannot hold it: the command was not run`,
+      ['if the command does not use that variable:  --stdin', ...resumeHints(options, change)],
+    );
+  }
   return {
     words: program,
     input: value,
@@ -175,7 +187,7 @@ function programFor({ program, session }: Call<WatchOptions>, change: Change): P
       SYNOD_KEY: keyText(json),
       SYNOD_REVISION: String(revision),
       SYNOD_LAST: String(change.isLast),
-      SYNOD_VALUE: isShort ? (item?.text ?? '') : undefined,
+      SYNOD_VALUE: options.stdin === true ? undefined : (item?.text ?? ''),
     },
   };
 }

@@ -4,6 +4,8 @@ import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { pagesOf } from '../../client/listing.ts';
 import type { Key } from '../../client/names.ts';
+import { ifPartial } from '../../client/readable-part.ts';
+import { KV } from '../../client/routes/kv.ts';
 import { download } from '../app/download.ts';
 import { texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
@@ -23,6 +25,8 @@ const TEXT = texts(
     done: (keys: string, revision: number) =>
       `Exported ${keys}, as of revision ${revision}. To import the file:`,
     failed: 'No file was saved.',
+    partial:
+      'Your token may read only a part of this folder. Export a folder that it may read in full.',
     tooLarge: (size: string) => `The web UI exports up to ${size}. For more, use synod export.`,
   },
   {
@@ -30,6 +34,7 @@ const TEXT = texts(
     stop: '停止',
     done: (keys: string, revision: number) => `已导出 ${keys}（修订号 ${revision}）。导入命令：`,
     failed: '导出失败，未生成文件。',
+    partial: '当前令牌只能读取该目录的一部分，请改为导出可完整读取的目录。',
     tooLarge: (size: string) => `Web UI 最多导出 ${size}，更多数据请使用 synod export。`,
   },
 );
@@ -48,6 +53,10 @@ interface FolderExportProps {
   readonly onStop: () => void;
 }
 
+function refusePart(): never {
+  throw new UiError(TEXT.value.partial);
+}
+
 /** Starts the export on mount, and cancels it on unmount. */
 export function FolderExport({ onStop, prefix }: FolderExportProps): JSX.Element {
   const text = TEXT.value;
@@ -62,7 +71,7 @@ export function FolderExport({ onStop, prefix }: FolderExportProps): JSX.Element
     const parts: Blob[] = [];
     let [keys, bytes, revision] = [0, 0, 0];
     for await (const page of pagesOf((cursor) =>
-      client.kv.range({ prefix }, { consistency, cursor, signal }),
+      client.send(ifPartial(KV.range({ prefix }, { consistency, cursor, signal }), refusePart)),
     )) {
       const part = new Blob(page.items.map((item) => `${JSON.stringify(item)}\n`));
       parts.push(part);

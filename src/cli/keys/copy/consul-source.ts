@@ -50,11 +50,14 @@ export class ConsulSource implements Source {
       .map(sourceKeyOf)
       .filter(({ key }) => key.startsWith(prefix))
       .toSorted((a, b) => compareKeys(a.key, b.key));
+    const isPartial = headers.get('x-consul-results-filtered-by-acls') === 'true';
     return {
       origin: `consul-${datacenter}`,
       moment: `index ${headers.get('x-consul-index')}`,
       count: keys.length,
-      notes: notesOn(entries, headers),
+      notes: notesOn(entries, isPartial),
+      isPartial,
+      hides: async (key) => isPartial || this.#denies(key),
       *pages() {
         for (let at = 0; at < keys.length; at += PAGE_KEYS) yield keys.slice(at, at + PAGE_KEYS);
       },
@@ -77,13 +80,18 @@ export class ConsulSource implements Source {
   async #entries(prefix: Key): Promise<{ entries: readonly Entry[]; headers: Headers }> {
     // Consul redirects paths with `//` or a dot segment, so truncate the prefix before those.
     const plain = /^(?:(?!\.\.?(?:\/|$))[^/]+(?:\/|$))*/.exec(prefix)?.[0] ?? '';
-    const path = Buffer.from(plain, 'latin1').toString().split('/').map(encodeURIComponent);
-    const response = await this.#get(`/v1/kv/${path.join('/')}?recurse&consistent`);
+    const response = await this.#get(`${pathOf(plain)}?recurse&consistent`);
     const { headers, status } = response;
     if (status === 404 && headers.has('x-consul-index')) return { entries: [], headers };
     // Quote the 64-bit flags, which a JavaScript number would round.
     const text = response.text.replaceAll(/"Flags":\s*(\d+)/g, '"Flags":"$1"');
     return { entries: this.#parsed({ ...response, text }, entriesSchema), headers };
+  }
+
+  /** A list does not tell an anonymous caller that keys are hidden, but reading one is refused. */
+  async #denies(key: Key): Promise<boolean> {
+    const { status } = await this.#get(pathOf(key));
+    return status !== 200 && status !== 404;
   }
 
   #parsed<T>({ status, text }: ConsulResponse, schema: z.ZodType<T>): T {
@@ -122,6 +130,11 @@ export class ConsulSource implements Source {
   }
 }
 
+function pathOf(key: Key): string {
+  const parts = Buffer.from(key, 'latin1').toString().split('/');
+  return `/v1/kv/${parts.map(encodeURIComponent).join('/')}`;
+}
+
 async function textOf({ body }: Response, onChunk: () => void): Promise<string> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
@@ -144,14 +157,14 @@ function sourceKeyOf(entry: Entry): SourceKey {
   };
 }
 
-function notesOn(entries: readonly Entry[], headers: Headers): readonly string[] {
+function notesOn(entries: readonly Entry[], isPartial: boolean): readonly string[] {
   const notes: string[] = [];
   const held = entries.filter(({ Session = '' }) => Session !== '').length;
   if (held > 0) {
     notes.push(`keys that a session holds: ${held}; their copies are not locked and do not expire`);
   }
-  if (headers.get('x-consul-results-filtered-by-acls') === 'true') {
-    notes.push('Consul left out keys that the token may not read');
+  if (isPartial) {
+    notes.push('incomplete: Consul left out keys that the token may not read');
   } else if (entries.length === 0) {
     notes.push('Consul shows no keys; it hides those that the token may not read');
   }

@@ -113,7 +113,7 @@ class Copy {
     try {
       for await (const finding of findings) {
         survey.add(finding);
-        if (finding.type !== 'own' && finding.type !== 'delete') progress.at((compared += 1));
+        if (!['own', 'hidden', 'delete'].includes(finding.type)) progress.at((compared += 1));
       }
       return survey;
     } finally {
@@ -157,17 +157,21 @@ class Copy {
   }
 
   #report(
-    { moment, notes, origin }: SourceView,
+    { isPartial = false, moment, notes, origin }: SourceView,
     survey: Survey,
     users: CopiedUsers | undefined,
   ): number {
     const { isJson, out } = this.#session;
     const { dryRun = false } = this.#options;
-    const { conflict: conflicts, own, tooLarge: skipped, unchanged } = survey.counts;
+    const { conflict: conflicts, hidden, own, tooLarge: skipped, unchanged } = survey.counts;
     const { put: written, delete: deleted } = dryRun ? survey.counts : this.#writer.done;
     const leases = this.#leases.count;
     for (const note of notes) out.note(note);
     if (own > 0) out.note(`only in Synod, and left alone: ${keys(own)}`);
+    if (hidden > 0) {
+      const hint = 'name a token that may read all keys:  --from-token-file FILE';
+      this.#list('kept, because the source may be hiding them', [...survey.named('hidden'), hint]);
+    }
     if (skipped > 0) this.#list('too large, and left out', survey.named('tooLarge'));
     if (conflicts > 0) {
       const what =
@@ -181,7 +185,17 @@ class Copy {
         'replace them:  --overwrite',
       ]);
     }
-    const counts = { written, deleted, unchanged, own, conflicts, skipped, leases, access: users };
+    const counts = {
+      written,
+      deleted,
+      unchanged,
+      own,
+      hidden,
+      conflicts,
+      skipped,
+      leases,
+      access: users,
+    };
     if (isJson) out.json({ source: origin, moment, dryRun, ...counts });
     else {
       out.fields(
@@ -198,7 +212,7 @@ class Copy {
         `as of ${moment}`,
       );
     }
-    return conflicts + disputed.length > 0 ? EXIT.conditionFailed : EXIT.done;
+    return isPartial || hidden + conflicts + disputed.length > 0 ? EXIT.conditionFailed : EXIT.done;
   }
 
   #list(title: string, lines: readonly string[]): void {

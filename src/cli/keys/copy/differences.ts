@@ -22,6 +22,8 @@ export type Finding =
   | { readonly type: 'unchanged'; readonly key: Key }
   /** The key exists only in Synod, and was not imported from this source. */
   | { readonly type: 'own'; readonly key: Key }
+  /** A copy whose original the source does not show, but may still have. */
+  | { readonly type: 'hidden'; readonly key: Key }
   /** A conflict: a Synod client wrote this key, and the import source has a different value. */
   | { readonly type: 'conflict'; readonly key: Key }
   | { readonly type: 'tooLarge'; readonly key: Key; readonly why: string };
@@ -60,9 +62,12 @@ export async function* differences(
   for await (const rest of target) yield onlyInSynod(view, rest);
 }
 
-function onlyInSynod({ origin }: SourceView, there: TargetKey): Finding {
+async function onlyInSynod(view: SourceView, there: TargetKey): Promise<Finding> {
   const { key, revision } = there;
-  return isCopy(origin, there) ? { type: 'delete', key, revision } : { type: 'own', key };
+  if (!isCopy(view.origin, there)) return { type: 'own', key };
+  return (await view.hides?.(key)) === true
+    ? { type: 'hidden', key }
+    : { type: 'delete', key, revision };
 }
 
 function findingOf(comparison: Comparison, wanted: SourceKey, there?: TargetKey): Finding {

@@ -25,6 +25,10 @@ export interface SourceView {
   readonly count: number;
   /** Notes about this snapshot to show to the user. */
   readonly notes: readonly string[];
+  /** Whether the source has said that it left out keys, for lack of rights. */
+  readonly isPartial?: boolean;
+  /** Whether a key that the snapshot lacks may only be hidden. */
+  hides?(key: Key): Promise<boolean>;
   /** Yields all keys in order, on every call. Throws `Outdated` if the revision was compacted. */
   pages(): AsyncIterable<readonly SourceKey[]> | Iterable<readonly SourceKey[]>;
 }

@@ -19,6 +19,7 @@ export class Survey {
     delete: 0,
     unchanged: 0,
     own: 0,
+    hidden: 0,
     conflict: 0,
     tooLarge: 0,
   };
