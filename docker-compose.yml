@@ -112,6 +112,8 @@ x-from-shell: &from-shell
 x-environment: &environment
   <<: *from-shell
   SYNOD_LISTEN_CLIENT_HOST: 0.0.0.0
+  # The ports are published on 127.0.0.1 only. Remove this line before you publish them any further.
+  SYNOD_LISTEN_CLIENT_OPEN: ${SYNOD_LISTEN_CLIENT_OPEN:-true}
   SYNOD_LISTEN_PEER_HOST: 0.0.0.0
   SYNOD_SECRET_FILE: /secret/secret
   # While this volume exists, replicas that miss their data found no empty cluster.

@@ -18,6 +18,7 @@ import { type Config, describeConfig, loadConfig, type RunnableConfig } from './
 import { type ConfigSources, secretVariablesOf } from './config/setting-sources.ts';
 import { tracingOf } from './config/tracing-variables.ts';
 import { toError } from './runtime/errors.ts';
+import { accessProblem } from './process/access-check.ts';
 import { Credentials } from './process/credentials.ts';
 import { JwtIssuers, readIssuers } from './process/jwt-issuers.ts';
 import { PendingRestart } from './process/pending-restart.ts';
@@ -79,7 +80,7 @@ export async function runReplica(flags: readonly Flag[], embedding?: Embedding):
     case 'refused':
       return refuse(loaded.problems);
     case 'checked':
-      return check(loaded.config, sources);
+      return check(loaded.config, loaded.hasAdminToken, sources);
     case 'config':
       return run(loaded, sources, embedding?.onListening);
   }
@@ -94,7 +95,11 @@ function refuse(problems: readonly string[]): void {
  * Validates the configuration. Unlike startup, fails if peers or clients would reject this
  * replica's TLS certificate.
  */
-async function check(config: Config, { env }: ConfigSources): Promise<void> {
+async function check(
+  config: Config,
+  hasAdminToken: boolean,
+  { env }: ConfigSources,
+): Promise<void> {
   const opened = await openTls(config);
   if (opened.type === 'refused') return refuse(opened.problems);
   const read = await readIssuers(config);
@@ -102,6 +107,8 @@ async function check(config: Config, { env }: ConfigSources): Promise<void> {
   const validationErrors = tlsValidationErrors(opened.ports, ownAddresses(config));
   const broken = validationErrors.filter(({ isBroken }) => isBroken);
   if (broken.length > 0) return refuse(broken.map(({ text }) => text));
+  const problem = await accessProblem(config, hasAdminToken, opened.ports);
+  if (problem !== undefined) return refuse([problem]);
   process.stdout.write(`the configuration of replica ${config.replicaId} is valid\n`);
   const warnings = [
     ...validationErrors.map(({ text }) => text),
@@ -134,6 +141,8 @@ async function run(
   if (opened.type === 'refused') return refuse(opened.problems);
   const read = await readIssuers(config);
   if (read.type === 'refused') return refuse(read.problems);
+  const problem = await accessProblem(config, adminToken !== undefined, opened.ports);
+  if (problem !== undefined) return refuse([problem]);
   const jwts = new JwtIssuers();
   await jwts.use(read.issuers);
   // Loaded only now, because a check of the configuration needs neither.

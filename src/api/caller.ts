@@ -34,7 +34,7 @@ export type Denial =
   | { readonly type: 'noToken' | 'invalidToken' | 'tokensUnknown' | 'jwtUnchecked' }
   /** The caller sent no token, and its certificate is invalid or names no user or token. */
   | { readonly type: 'badCertificate' | 'unknownName'; readonly why: string }
-  | { readonly type: 'expiredToken' | 'forbidden'; readonly why: Notice }
+  | { readonly type: 'expiredToken' | 'forbidden' | 'closed'; readonly why: Notice }
   | {
       readonly type: 'overRate';
       readonly limit: keyof Rates;
@@ -205,8 +205,10 @@ export class Caller {
     const { expiredToken } = this;
     if (expiredToken !== undefined)
       return { type: 'expiredToken', why: expiryNotice(expiredToken) };
-    if (this.token === undefined && this.#origin.secret === undefined)
-      return denialWithoutToken(this.#origin.socket);
+    if (this.token === undefined && this.#origin.secret === undefined) {
+      const why = this.#access.obstacle;
+      return why === undefined ? denialWithoutToken(this.#origin.socket) : { type: 'closed', why };
+    }
     const rules = this.currentToken?.rules;
     if (rules === undefined) return { type: 'invalidToken' };
     return { type: 'forbidden', why: missingRight(right, rules) };

@@ -36,7 +36,7 @@ export interface RunnableConfig {
 export type LoadedConfig =
   | RunnableConfig
   /** The result of `--check` for a valid configuration. */
-  | { readonly type: 'checked'; readonly config: Config }
+  | { readonly type: 'checked'; readonly config: Config; readonly hasAdminToken: boolean }
   | { readonly type: 'refused'; readonly problems: readonly string[] }
   | { readonly type: 'help' }
   | { readonly type: 'version' };
@@ -78,7 +78,8 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
   if (secrets.secret === undefined && !isLoopback(config.listen.peer.host)) {
     return { type: 'refused', problems: [openPeerPort(config.listen.peer.host)] };
   }
-  if (collected.isCheck) return { type: 'checked', config };
+  if (collected.isCheck)
+    return { type: 'checked', config, hasAdminToken: admin.token !== undefined };
   return { type: 'config', config, file: collected.file, secrets, adminToken: admin.token };
 }
 

@@ -53,8 +53,19 @@ const memberSchema = z.strictObject({
 const listenSchema = z.strictObject({
   client: z
     .strictObject({
-      host: host.default('127.0.0.1').describe('address to listen on for clients'),
+      host: host
+        .default('127.0.0.1')
+        .describe(
+          'address to listen on for clients; without access control, only a loopback address, ' +
+            'unless listen.client.open is set',
+        ),
       port: port.default(7600).describe('port to listen on for clients'),
+      open: z
+        .boolean()
+        .default(false)
+        .describe(
+          'whether other machines may use the client and etcd ports while access control is off',
+        ),
     })
     .prefault({}),
   peer: z

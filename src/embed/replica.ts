@@ -50,7 +50,7 @@ export interface FileSettings {
   }[];
   /** The addresses to listen on. Ports default to those in this replica's entry in `members`. */
   readonly listen?: {
-    readonly client?: Address;
+    readonly client?: Address & { readonly open?: boolean };
     readonly peer?: Address;
     readonly etcd?: Address & { readonly url?: string; readonly version?: string };
     readonly probe?: Address & { readonly open?: boolean };

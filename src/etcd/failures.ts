@@ -157,7 +157,10 @@ export function notDone(reason: NotDoneReason): Failure {
 }
 
 const DENIALS: Readonly<
-  Record<Exclude<Denial['type'], 'badCertificate' | 'expiredToken' | 'forbidden'>, Failure>
+  Record<
+    Exclude<Denial['type'], 'badCertificate' | 'closed' | 'expiredToken' | 'forbidden'>,
+    Failure
+  >
 > = {
   // `etcdctl endpoint health` treats exactly this message as healthy.
   unknownName: FAILURES.permissionDenied,
@@ -182,8 +185,9 @@ export function denied(denial: Denial): Failure {
       CODE.unauthenticated,
       `${FAILURES.invalidToken.text}, because ${denial.why.text}`,
     );
-  if (denial.type !== 'badCertificate') return DENIALS[denial.type];
-  return new Failure(FAILURES.noToken.code, `${FAILURES.noToken.text}, because ${denial.why}`);
+  if (denial.type !== 'badCertificate' && denial.type !== 'closed') return DENIALS[denial.type];
+  const why = denial.type === 'closed' ? denial.why.text : denial.why;
+  return new Failure(FAILURES.noToken.code, `${FAILURES.noToken.text}, because ${why}`);
 }
 
 /** Percent-encodes a text as gRPC does its messages. A header cannot end with a space. */

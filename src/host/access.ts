@@ -15,9 +15,13 @@ import { type Notice, notice } from '../notices/notice.ts';
 export interface Access extends Users {
   /**
    * Whether requests need a token. Follows the cluster's access control setting. Until that is
-   * first set, it is true if this replica has an admin token.
+   * first set, it is true if this replica has an admin token. Always true if `isExposed`.
    */
   readonly isOn: boolean;
+  /** Whether other machines can reach this replica, and may not use it without a token. */
+  readonly isExposed: boolean;
+  /** Why this replica cannot serve: it is exposed, and its cluster has no access control. */
+  readonly obstacle: Notice | undefined;
   /** Whether the configuration of this replica has an admin token. */
   readonly hasAdminToken: boolean;
   /** False until the state has been opened for the first time. */
@@ -53,18 +57,20 @@ interface Holder {
 
 /** Persists whether access control was on, for use at startup before the state is open. */
 export interface AccessMemory {
-  readonly wasGuarded?: boolean;
-  /** Saves whether access control is on. May not survive a power loss. Throws on disk errors. */
+  readonly wasGuarded?: boolean | undefined;
+  /** Saves whether access control is on. Throws on disk errors. */
   noteGuarded?(isGuarded: boolean): void;
 }
 
 export interface AccessOptions {
   readonly hasAdminToken: boolean;
+  readonly isExposed?: boolean | undefined;
   readonly memory: AccessMemory;
 }
 
 export class KnownAccess implements Access {
   readonly hasAdminToken: boolean;
+  readonly isExposed: boolean;
   readonly #memory: AccessMemory;
   /** Whether tokens are required initially, until the log turns access control on or off. */
   readonly #isOnAtFirst: boolean;
@@ -77,7 +83,8 @@ export class KnownAccess implements Access {
   #timeMs = 0;
   #nextExpiryMs = Infinity;
 
-  constructor({ hasAdminToken, memory }: AccessOptions) {
+  constructor({ hasAdminToken, isExposed = false, memory }: AccessOptions) {
+    this.isExposed = isExposed;
     this.#memory = memory;
     this.hasAdminToken = hasAdminToken;
     this.#isOnAtFirst = hasAdminToken || memory.wasGuarded === true;
@@ -85,12 +92,17 @@ export class KnownAccess implements Access {
   }
 
   get isOn(): boolean {
-    return this.#isOn;
+    return this.#isOn || this.isExposed;
+  }
+
+  get obstacle(): Notice | undefined {
+    const isClosed = this.isExposed && this.knowsTokens && !this.#isOn;
+    return isClosed ? notice('access_required') : undefined;
   }
 
   /** Warns the operator if an admin token is configured but access control was turned off. */
   get warning(): Notice | undefined {
-    if (!this.hasAdminToken || this.#state?.isOn !== false) return undefined;
+    if (!this.hasAdminToken || this.isExposed || this.#state?.isOn !== false) return undefined;
     return notice('access_off');
   }
 

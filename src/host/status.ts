@@ -27,6 +27,8 @@ export function runningStatus(
   host: {
     readonly leader: ReplicaId | undefined;
     readonly isClosed: boolean;
+    /** A reason from outside the replica for not being ready. */
+    readonly obstacle: Notice | undefined;
     readonly transfers: readonly SnapshotTransfer[];
     /** Warnings from outside the replica, such as from the network. */
     readonly warnings: readonly Notice[];
@@ -35,6 +37,8 @@ export function runningStatus(
   const { core, peers, store } = replica;
   const { leader } = host;
   const reasons = reasonsOf(replica, host);
+  // Until it has caught up, it may not know that its cluster has access control.
+  if (reasons.length === 0 && host.obstacle !== undefined) reasons.push(host.obstacle);
   const warnings = [
     ...host.warnings,
     peers.missingVoters(core),

@@ -66,6 +66,8 @@ export const CATALOGUE = {
   behind: 'catching up',
   report_missing: 'it is heard, but does not answer its peers; check the network to its peer port',
   unheard: 'the leader does not hear this replica; check the network from here to its peer port',
+  access_required:
+    'other machines can reach this replica, and its cluster has access control off, so it serves nobody without a token. Turn access control on, or restart the replica with listen.client.open set to true',
 
   // Warnings: the cluster.
   voters_missing:
@@ -253,6 +255,8 @@ export const CATALOGUE = {
   // Refusals of access.
   right_missing: 'this token lacks the right "{right}": GET /v1/access/self lists its rules',
   jwt_expired: 'the JWT has expired: get a new one from its issuer',
+  access_must_stay:
+    'other machines can reach this replica, so access control stays on. If they may read and change all data, first restart every replica with listen.client.open set to true',
   admin_token_missing:
     'this replica has no admin token: set `adminTokenFile` or SYNOD_ADMIN_TOKEN and restart it first',
 

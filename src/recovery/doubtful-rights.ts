@@ -24,7 +24,7 @@ import { type Flaw, quoted, type Records, RepairDraft } from '../kv/soundness/re
 import { rulesAt } from '../levels/applying-table.ts';
 import { NEWEST_LEVEL } from '../paxos/cluster-level.ts';
 import type { Command, Slot } from '../paxos/command.ts';
-import { isMarkedGuarded } from '../storage/directory/directory-marks.ts';
+import { guardedMarkOf } from '../storage/directory/directory-marks.ts';
 import { replaceItems } from '../storage/directory/new-state.ts';
 import { recordsOf } from '../storage/directory/state-repair.ts';
 import type { Engine } from '../storage/engine/engine.ts';
@@ -70,7 +70,7 @@ export function doubtfulRights(
     salvaged.loss.keys.has(ACCESS_KEY) ||
     isSwitchLost(found) ||
     switchIn(logged) === true ||
-    isMarkedGuarded(directory.root) ||
+    guardedMarkOf(directory.root) === true ||
     (lastSign !== undefined && lastSign.revision < blindUpTo);
   return { records, mayBeOn: mayBeOn && switchIn(found) !== true };
 }

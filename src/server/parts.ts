@@ -11,6 +11,7 @@ import type { OtlpTracer } from '../monitoring/tracing/otlp-tracer.ts';
 import { tlsFailureLog } from '../certificates/failure-log.ts';
 import type { Config } from '../config/config.ts';
 import { etcdUrlOf } from '../config/etcd-settings.ts';
+import { exposedPortOf } from '../config/exposed-port.ts';
 import { memoryLimitOf } from '../config/memory-limit.ts';
 import type { EtcdPort } from '../etcd/port.ts';
 import { hasCode, type Notice, notice } from '../notices/notice.ts';
@@ -266,6 +267,7 @@ function buildHost(parts: Parts): Host {
       },
     },
     hasAdminToken: adminToken !== undefined,
+    isExposed: exposedPortOf(config) !== undefined,
     autoRejoin: config.autoRejoin,
     foundingBan: directory.genesis === undefined ? foundingBanOf(config) : undefined,
     checkReadLease: (lengthMs, roundTripMs) =>

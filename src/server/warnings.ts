@@ -21,7 +21,6 @@ interface Settings {
   readonly config: Config;
   readonly credentials: Credentials;
   readonly jwts: JwtIssuers;
-  readonly adminToken: string | undefined;
   readonly logger: Logger;
 }
 
@@ -66,7 +65,8 @@ export class ServerWarnings {
   review(status: ReplicaStatus, nowMs: number): void {
     this.#missingLeases.review(status, nowMs);
     this.#sources.api.quotaUsage.review();
-    const texts = textsOf(this.#reviewed);
+    const obstacles = status.reasonCodes.filter(({ code }) => code === 'access_required');
+    const texts = textsOf([...obstacles, ...this.#reviewed]);
     for (const text of texts) if (!this.#logged.includes(text)) this.#settings.logger.warn(text);
     this.#logged = texts;
   }
@@ -79,9 +79,8 @@ export class ServerWarnings {
   }
 
   get #openPorts(): readonly Notice[] {
-    const { adminToken, config } = this.#settings;
-    // Another replica with an admin token may have turned on access control for the cluster.
-    const isOn = adminToken !== undefined || this.#sources.host.access().isOn;
+    const { config } = this.#settings;
+    const { isOn } = this.#sources.host.access();
     return [openPortWarning(config, isOn) ?? [], openEtcdPortWarning(config, isOn) ?? []].flat();
   }
 

@@ -194,7 +194,7 @@ test('--check validates certificates, and a replica does not start without its k
 test('a client port that is open to other machines is reported once in the log, and in the warnings', async () => {
   const port = await freeBasePort();
   // Not the usual spelling of this machine's own address, so it counts as another one.
-  const flags = ['--listen-client-host', '::ffff:127.0.0.1'];
+  const flags = ['--listen-client-host', '::ffff:127.0.0.1', '--listen-client-open', 'true'];
   const replica = await new SingleReplica(makeFolder(), port, { flags }).ready();
   const answer = await fetch(`${replica.clientUrl}/readyz?verbose`);
   const { warnings }: { readonly warnings: readonly string[] } = JSON.parse(await answer.text());

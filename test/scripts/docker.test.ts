@@ -162,7 +162,7 @@ describe('docker-compose.yml', () => {
     if (loaded.type !== 'config') throw new Error(JSON.stringify(loaded));
     const { members, replicaId, listen } = loaded.config;
     expect(replicaId).toBe(id);
-    expect(listen.client).toEqual({ host: '0.0.0.0', port: 7600 });
+    expect(listen.client).toEqual({ host: '0.0.0.0', port: 7600, open: true });
     // Variables for scripts/fault fill-disk, which default to the usual values.
     expect(loaded.config.limits).toMatchObject({
       diskSoftBytes: 1_073_741_824,

@@ -10,6 +10,7 @@ import { keyFromText } from '../../kv/key.ts';
 import { rulesOfUser, type User, USER_MARK } from '../../kv/access/users.ts';
 import type { Access } from '../../host/access.ts';
 import type { ReplicaApi } from '../../host/api.ts';
+import { type Notice, notice } from '../../notices/notice.ts';
 import type { Clock } from '../../runtime/clock.ts';
 import { heldJwt, type Jwts, type JwtVerdict, type SentJwt } from '../jwt/sent-jwt.ts';
 import { ExpiringTokens } from './expiring-tokens.ts';
@@ -67,6 +68,16 @@ export class AccessControl {
   /** Whether requests need a token. */
   get isOn(): boolean {
     return this.#known.isOn;
+  }
+
+  /** Why access control cannot be turned off through this replica, or `undefined`. */
+  get whyNotOff(): Notice | undefined {
+    return this.#known.isExposed ? notice('access_must_stay') : undefined;
+  }
+
+  /** Why this replica asks for tokens although its cluster has access control off. */
+  get obstacle(): Notice | undefined {
+    return this.#known.obstacle;
   }
 
   /**

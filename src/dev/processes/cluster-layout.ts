@@ -3,6 +3,7 @@
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isLoopback } from '../../config/loopback.ts';
 import { Links } from '../links/links.ts';
 import { freePorts } from './ports.ts';
 import { drawSecret } from './secret-file.ts';
@@ -36,7 +37,7 @@ export interface LayoutOptions {
   readonly settings?: object;
   /** Whether each replica opens an etcd port. */
   readonly etcd?: boolean | undefined;
-  /** The address on which a replica listens; 127.0.0.1 by default. */
+  /** Where a replica listens; 127.0.0.1 by default. Any other is open, so it must be private. */
   readonly hostOf?: (id: number) => string;
   /** If given, the replicas reach each other through link proxies that listen on this address. */
   readonly linkHost?: string | undefined;
@@ -102,7 +103,7 @@ export function writeConfig(
     replicaId: plan.id,
     dataDir: plan.directory,
     listen: {
-      client: { host, port: plan.clientPort },
+      client: { host, port: plan.clientPort, ...(isLoopback(host) ? {} : { open: true }) },
       peer: { host, port: plan.peerPort },
       ...(plan.etcdPort === undefined ? {} : { etcd: { port: plan.etcdPort } }),
     },

@@ -37,7 +37,11 @@ export function authService(): Handlers {
       if (call.port.api.access.hasAdmin) changeAccess(call, { type: 'accessSwitch', isOn: true });
       else changeAccess(call, { type: 'usersChange', change: { type: 'enable' } });
     },
-    AuthDisable: (_request, call) => changeAccess(call, { type: 'accessSwitch', isOn: false }),
+    AuthDisable(_request, call) {
+      const { whyNotOff } = call.port.api.access;
+      if (whyNotOff === undefined) changeAccess(call, { type: 'accessSwitch', isOn: false });
+      else call.fail(ofServer('failedPrecondition', whyNotOff.text));
+    },
   };
 }
 

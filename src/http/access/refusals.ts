@@ -11,6 +11,7 @@ export function denied(denial: Denial): Problem {
     case 'invalidToken':
       return unauthorized();
     case 'expiredToken':
+    case 'closed':
       return problemOf('unauthorized', denial.why, { headers: ['WWW-Authenticate', 'Bearer'] });
     case 'badCertificate':
     case 'unknownName':
@@ -30,7 +31,9 @@ export function denied(denial: Denial): Problem {
 
 /** The error for a failed permission check in a handler: 403 with a token, 401 without. */
 export function lacksRight({ denial, rules = [], token }: Caller, right: Right): Problem {
-  if (denial.type === 'expiredToken' || denial.type === 'jwtUnchecked') return denied(denial);
+  const { type } = denial;
+  if (type === 'expiredToken' || type === 'jwtUnchecked' || type === 'closed')
+    return denied(denial);
   return token === undefined ? unauthorized() : problemOf('forbidden', missingRight(right, rules));
 }
 

@@ -328,6 +328,9 @@ function serveSwitch(exchange: HttpExchange): void {
   const options = parseChange(exchange);
   if (redirectsToLeader(exchange)) return;
   readJson(exchange, SWITCH.body.schema, ({ enabled }) => {
+    const { whyNotOff } = exchange.context.access;
+    if (!enabled && whyNotOff !== undefined)
+      return exchange.refuse(problemOf('access_refused', whyNotOff));
     write(exchange, { type: 'accessSwitch', isOn: enabled }, options, ({ revision }) => {
       exchange.respondJson(200, revision, `{"enabled":${enabled},"revision":${revision}}`);
     });

@@ -12,7 +12,7 @@
  *   beginning       present while the directory is being created (directory-marks.ts)
  *   unfinished      present while a restore or recovery fills it (directory-marks.ts)
  *   reading         present until the state was read completely, or closed (directory-marks.ts)
- *   guarded         present while clients need tokens (directory-marks.ts)
+ *   guarded, unguarded   access control is on, or was turned off (directory-marks.ts)
  *   witness         how far the log was durable (witness-file.ts)
  *   log/            LevelDB: the acceptor's log
  *   state/          LevelDB: the key-value state, or `state-1` and so on (state-directories.ts)
@@ -29,7 +29,7 @@ import type { ReplicaId } from '../../paxos/ballot.ts';
 import { type Level, levelOf } from '../../paxos/cluster-level.ts';
 import type { Incarnation, Membership } from '../../paxos/membership.ts';
 import {
-  isMarkedGuarded,
+  guardedMarkOf,
   isMarkedReading,
   markBeginning,
   markBegun,
@@ -307,12 +307,12 @@ export class DataDirectory {
     return this.#level;
   }
 
-  /** Whether clients needed tokens when this replica last ran. */
-  get wasGuarded(): boolean {
-    return isMarkedGuarded(this.path);
+  /** Whether clients needed tokens when this replica last ran; `undefined` if nobody has decided. */
+  get wasGuarded(): boolean | undefined {
+    return guardedMarkOf(this.path);
   }
 
-  /** Records whether clients need tokens. Only a hint, so not synced. Throws on disk failure. */
+  /** Durably records whether clients need tokens. Throws on disk failure. */
   noteGuarded(isGuarded: boolean): void {
     markGuarded(this.path, isGuarded);
   }

@@ -89,13 +89,19 @@ export function markRead(root: string): void {
  * token of its own then requires them from startup, before it has opened its state.
  */
 const GUARDED = 'guarded';
+/** Marks the directory of a replica whose cluster has had access control turned off. */
+const UNGUARDED = 'unguarded';
 
-export function isMarkedGuarded(root: string): boolean {
-  return existsSync(join(root, GUARDED));
+/** Whether access control was turned on or off; `undefined` if the directory has no such mark. */
+export function guardedMarkOf(root: string): boolean | undefined {
+  if (existsSync(join(root, GUARDED))) return true;
+  return existsSync(join(root, UNGUARDED)) ? false : undefined;
 }
 
-/** Writes or removes the `guarded` marker, without fsync. Throws if the disk fails. */
+/** Durably replaces one of these markers by the other. Throws if the disk fails. */
 export function markGuarded(root: string, isGuarded: boolean): void {
-  if (isGuarded) writeFileSync(join(root, GUARDED), '', { mode: 0o600 });
-  else rmSync(join(root, GUARDED), { force: true });
+  const [now, before] = isGuarded ? [GUARDED, UNGUARDED] : [UNGUARDED, GUARDED];
+  writeFileSync(join(root, now), '', { mode: 0o600 });
+  rmSync(join(root, before), { force: true });
+  syncDirectory(root);
 }

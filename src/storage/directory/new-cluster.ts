@@ -141,7 +141,10 @@ async function fillDirectories(options: NewClusterOptions, fill: Fill): Promise<
     const membership = { clusterId, epoch, members, quorums, ...levelPart(NEWEST_LEVEL) };
     for (const directory of directories)
       made = await fillDirectory(directory, membership, options, fill);
-    for (const { path } of directories) markFinished(path);
+    for (const directory of directories) {
+      if (made?.isGuarded === true) directory.noteGuarded(true);
+      markFinished(directory.path);
+    }
   } finally {
     for (const directory of directories) await directory.close();
   }

@@ -56,6 +56,8 @@ export const CHINESE: Readonly<Record<NoticeCode, string>> = {
   catching_up: '正在从槽位 {slot} 追赶到 {goal}',
   behind: '正在追赶进度',
   report_missing: '能收到它的消息，但它不响应其他副本的请求，请检查通往其副本间通信端口的网络',
+  access_required:
+    '其他主机可以访问该副本，而集群未开启访问控制，因此该副本拒绝没有令牌的请求。请开启访问控制，或将 listen.client.open 设为 true 并重启',
   unheard: '领导者收不到该副本的消息，请检查该副本到领导者的副本间通信端口的网络',
 
   // Warnings: the cluster.
@@ -225,6 +227,8 @@ export const CHINESE: Readonly<Record<NoticeCode, string>> = {
   // Refusals of access.
   right_missing: '缺少的权限是“{right}”',
   jwt_expired: 'JWT 已过期。请向签发方获取新的 JWT',
+  access_must_stay:
+    '其他主机可以访问该副本，因此不能关闭访问控制。如果允许它们读写全部数据，请先将每个副本的 listen.client.open 设为 true 并重启',
   admin_token_missing: '该副本没有管理员令牌。请先设置 adminTokenFile 或 SYNOD_ADMIN_TOKEN 并重启',
 
   // Events, causes and notes.

@@ -63,7 +63,7 @@ describe('a data directory', () => {
 
   it('remembers whether clients needed tokens', async () => {
     const first = await openIt();
-    expect(first.wasGuarded).toBe(false);
+    expect(first.wasGuarded).toBeUndefined();
     first.noteGuarded(true);
     await first.close();
     open = [];
