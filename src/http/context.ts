@@ -23,6 +23,9 @@ import type { ReplicaApi } from '../host/api.ts';
 import { WebUiFiles } from './web-ui/files.ts';
 import { WatchEventTexts } from './watches/watch-events.ts';
 
+/** Keeps pages of other origins from loading a response as a script, a stylesheet or an image. */
+const EMBEDDING = 'Cross-Origin-Resource-Policy';
+
 interface HttpLogger {
   readonly error: WriteLine;
 }
@@ -206,7 +209,7 @@ export class HttpContext implements ApiContext {
   /** Response headers that reveal neither the revision nor the leader. */
   privateHeadOf(requestId: string, caching: Caching = 'no-store'): string[] {
     const replica = ['Synod-Replica', this.#replicaId, 'Request-Id', requestId];
-    return ['Cache-Control', caching, ...replica];
+    return ['Cache-Control', caching, EMBEDDING, 'same-origin', ...replica];
   }
 
   /** Builds the headers common to all responses, as a flat array of names and values. */
@@ -214,6 +217,8 @@ export class HttpContext implements ApiContext {
     const head = [
       'Cache-Control',
       caching,
+      EMBEDDING,
+      'same-origin',
       'Synod-Revision',
       `${revision}`,
       'Synod-Replica',

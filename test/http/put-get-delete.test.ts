@@ -151,7 +151,8 @@ describe('get', () => {
       'synod-revision': '2',
       'synod-consistency': 'linearizable',
       'x-content-type-options': 'nosniff',
-      'content-security-policy': 'sandbox',
+      'content-security-policy': "sandbox; frame-ancestors 'none'",
+      'cross-origin-resource-policy': 'same-origin',
     });
     expect(response.headers.has('synod-staleness')).toBe(false);
   });

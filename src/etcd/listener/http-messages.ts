@@ -46,6 +46,7 @@ export function writeHead(
   response.writeHead(status, {
     'content-type': JSON_TYPE,
     'content-length': Buffer.byteLength(body),
+    'cross-origin-resource-policy': 'same-origin',
     ...headers,
   });
 }

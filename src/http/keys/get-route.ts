@@ -52,6 +52,8 @@ const ITEM_HEADERS = [
   'Content-Security-Policy',
 ] as const;
 
+const VALUE_POLICY = "sandbox; frame-ancestors 'none'";
+
 export const GET = {
   id: 'getKey',
   tag: 'Keys',
@@ -292,13 +294,13 @@ function respondWithItem(
   }
 }
 
-/** The value comes from a client, so browsers must neither guess its type nor run it. */
+/** The value comes from a client, so browsers must not guess its type, run it, or frame it. */
 function headersOfItem(grant: Granted, item: Item): string[] {
   const headers = consistencyHeaders(grant);
   headers.push('ETag', entityTag(item.revision));
   headers.push('Synod-Create-Revision', `${item.createRevision}`);
   headers.push('Synod-Version', `${item.version}`);
-  headers.push('X-Content-Type-Options', 'nosniff', 'Content-Security-Policy', 'sandbox');
+  headers.push('X-Content-Type-Options', 'nosniff', 'Content-Security-Policy', VALUE_POLICY);
   return headers;
 }
 

@@ -71,9 +71,15 @@ export const COMMON_HEADERS = [
   'Synod-Replica',
   'Request-Id',
   'Cache-Control',
+  'Cross-Origin-Resource-Policy',
 ] as const;
 /** Response headers for callers who are not allowed to learn anything about the store. */
-export const PRIVATE_HEADERS = ['Synod-Replica', 'Request-Id', 'Cache-Control'] as const;
+export const PRIVATE_HEADERS = [
+  'Synod-Replica',
+  'Request-Id',
+  'Cache-Control',
+  'Cross-Origin-Resource-Policy',
+] as const;
 /** The response header that names the leader. Sent whenever the replica knows the leader. */
 export const LEADER_HEADER = 'Synod-Leader';
 
@@ -114,7 +120,7 @@ export const RESPONSE_HEADERS = {
     schema: TEXT,
   },
   'Cross-Origin-Resource-Policy': {
-    description: 'Keeps other sites from loading the file.',
+    description: 'Keeps pages of other origins from embedding the response.',
     schema: TEXT,
   },
   ETag: {

@@ -66,7 +66,6 @@ const FILE = {
       headers: [
         ...FILE_HEADERS,
         'Cross-Origin-Opener-Policy',
-        'Cross-Origin-Resource-Policy',
         'Referrer-Policy',
         'X-Content-Type-Options',
       ],
@@ -96,7 +95,6 @@ const SANDBOX_POLICY =
   "worker-src blob:; frame-ancestors 'self'";
 const SECURITY = [
   ['Cross-Origin-Opener-Policy', 'same-origin'],
-  ['Cross-Origin-Resource-Policy', 'same-origin'],
   ['Referrer-Policy', 'no-referrer'],
   ['X-Content-Type-Options', 'nosniff'],
 ].flat();

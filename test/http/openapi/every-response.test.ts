@@ -67,6 +67,7 @@ describe('reports a response that is not documented', () => {
     ['synod-replica', '1'],
     ['request-id', 'b007-1'],
     ['cache-control', 'no-store'],
+    ['cross-origin-resource-policy', 'same-origin'],
     ['content-type', 'application/json'],
   ]);
   const good = { method: 'GET', target: '/v1/kv?count', status: 200, headers, body: '' };
