@@ -61,6 +61,12 @@ function causeOf(failure: TlsFailure, port: Port): string {
         ? `presents no certificate, but ${settings}.requireCertificate is set: ${advice}`
         : `has no valid certificate, as ${failure.why}: ${advice}`;
     }
+    case 'hungUp':
+      // Node's clients send no alert when they refuse a certificate.
+      return (
+        'hangs up during the TLS handshake: it has ended or given up or, if it can never connect, ' +
+        'it does not trust this port; its own error says which'
+      );
     case 'handshake':
       return `fails the TLS handshake (${failure.code}): ${handshakeAdvice(failure.code, settings)}`;
     default:
@@ -69,12 +75,8 @@ function causeOf(failure: TlsFailure, port: Port): string {
 }
 
 function handshakeAdvice(code: string, settings: string): string {
-  const check = `check its CA file, and the names and dates in ${settings}.certFile`;
   if (/ALERT_.*(CERTIFICATE|UNKNOWN_CA|DECRYPT_ERROR)/.test(code)) {
-    return `it refuses the certificate of this port; ${check}`;
-  }
-  if (code === 'ECONNRESET' || code.includes('EOF')) {
-    return `it hangs up, probably because it rejects the certificate of this port; ${check}`;
+    return `it refuses the certificate of this port; check its CA file, and the names and dates in ${settings}.certFile`;
   }
   if (code.includes('TIMEOUT')) return 'it does not finish in time; check the network';
   if (code.includes('UNSUPPORTED_PROTOCOL'))

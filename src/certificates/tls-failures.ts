@@ -11,6 +11,8 @@ export type TlsRefusal =
 
 export type TlsFailure =
   | TlsRefusal
+  /** The client went away during the handshake, without saying why. */
+  | { readonly type: 'hungUp' }
   /** The handshake failed with this Node error code. */
   | { readonly type: 'handshake'; readonly code: string }
   /** The client begins a handshake, but the port has no certificate. */

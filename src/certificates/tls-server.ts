@@ -41,6 +41,7 @@ const MAX_HANDSHAKES = 1_024;
 /** Delay before closing a refused connection. Closing with unread input could lose the response. */
 const LINGER_MS = 1_000;
 const BEGINNING_CHARS = 64;
+const HUNG_UP = /^(?:ECONNRESET|EPIPE)$|EOF/;
 
 /**
  * Adds TLS to an HTTP server. Call it after all `connection` listeners are attached. The returned
@@ -108,7 +109,9 @@ export function speakTls(server: Server, options: TlsServerOptions): () => void 
     const [name, address] = [remoteEndOf(socket), addressOf(socket)];
     socket.prependOnceListener('close', () => {
       if (opening.get(name) !== socket) return;
-      onFailure?.({ type: 'handshake', code: errors.get(socket) ?? 'ECONNRESET' }, address);
+      const code = errors.get(socket);
+      const hasHungUp = code === undefined || HUNG_UP.test(code);
+      onFailure?.(hasHungUp ? { type: 'hungUp' } : { type: 'handshake', code }, address);
     });
     // Disallow half-open sockets, or a client that hangs up mid-handshake lingers until timeout.
     socket.allowHalfOpen = false;

@@ -238,6 +238,8 @@ export class PeerServer {
   }
 
   #onTlsFailure(failure: TlsFailure, address: string): void {
+    // A peer that crashes hangs up. One that refuses the certificate says so in its own warnings.
+    if (failure.type === 'hungUp') return;
     const { onTlsFailure, onTlsRefused } = this.#options;
     if (failure.type === 'badCertificate') {
       onTlsRefused(`has no valid certificate: ${failure.why}. Check tls.peer there`, address);

@@ -1,9 +1,12 @@
 /** What the log of a real replica says about connections that fail because of TLS, on each port. */
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { connect as connectPlain, type Socket } from 'node:net';
+import { connect as connectPlain, createServer, type Socket } from 'node:net';
 import { connect, type ConnectionOptions } from 'node:tls';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { TestCa } from '../support/certificates.ts';
+import { layOutCluster } from '../support/cluster.ts';
+import { eventually } from '../support/until.ts';
 import { freeBasePort, makeFolder } from './launcher.ts';
 import { SingleReplica } from './single-replica.ts';
 
@@ -40,7 +43,7 @@ test('ports with TLS say why a client cannot connect, once for each cause', asyn
       await closed(connectPlain(port, host).end('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'));
     }
     await secure({});
-    await replica.says(`${client} fails the TLS handshake (ECONNRESET): it hangs up`);
+    if (name !== 'peer') await replica.says(`${client} hangs up during the TLS handshake`);
     await secure({ ca, maxVersion: 'TLSv1.2', ciphers: 'AES128-SHA' });
     await replica.says(`${client} fails the TLS handshake (ERR_SSL_NO_SHARED_CIPHER)`);
     await secure({ ca });
@@ -51,6 +54,41 @@ test('ports with TLS say why a client cannot connect, once for each cause', asyn
   }
   // The health check was answered.
   expect(replica.wholeLog()).not.toContain('(plain text)');
+});
+
+test('a peer that crashes during handshakes is not taken for a fault of certificates', async () => {
+  const files = await (await TestCa.create()).certify();
+  const settings = { tls: { peer: { ...files, requireCertificate: true } } };
+  const cluster = await layOutCluster({ replicas: 2, settings, https: true });
+  const [first, second] = [cluster.replica(1), cluster.replica(2)];
+  // Replica 1 reaches itself in place of replica 2, so that it has both ends of each handshake.
+  let calls = 0;
+  const relay = createServer((caller) => {
+    const callee = connectPlain(first.plan.peerPort, host);
+    const [isReset, cutAt] = [calls % 2 === 0, 1 + (Math.floor(calls / 2) % 3)];
+    calls += 1;
+    let flights = 0;
+    const pass = (from: Socket, to: Socket): void => {
+      from.on('error', () => undefined);
+      from.on('data', (bytes) => {
+        flights += 1;
+        if (flights <= cutAt) to.write(bytes);
+        if (flights !== cutAt) return;
+        for (const socket of [from, to]) {
+          if (isReset) setImmediate(() => socket.resetAndDestroy());
+          else socket.end();
+        }
+      });
+    };
+    pass(caller, callee);
+    pass(callee, caller);
+  });
+  await once(relay.listen(second.plan.peerPort, host), 'listening');
+  onTestFinished(() => void relay.close());
+  first.start();
+  await eventually(() => calls > 12, 'two handshakes for each way to end one');
+  await first.stop();
+  expect(first.wholeLog()).not.toMatch(/certificate|TLS|tls\.peer/);
 });
 
 test('ports without TLS say that a client wants it', async () => {
