@@ -1,23 +1,27 @@
-# Three replicas in Kubernetes 1.28 or later. The chart in helm/ adds TLS, backups and scaling.
+# Three replicas in Kubernetes 1.28 or later. The chart in helm/ adds backups and scaling.
 #
 # 1. Build the image from the Dockerfile, push it to your registry, and put its name below.
-# 2. Create the secret of the cluster and the admin token:
+# 2. Create the secret of the cluster, the admin token and the certificate. Keep certs/ca.key safe.
 #
 #      kubectl create secret generic synod \
 #        --from-literal=secret="$(openssl rand -hex 32)" \
 #        --from-literal=admin-token="$(openssl rand -hex 32)"
+#      synod certs certs --name tls --days 3650 \
+#        --host synod synod.NAMESPACE.svc $(seq -f 'synod-%g.synod-replicas' 9)
+#      kubectl create secret generic synod-tls --from-file=certs/ca.crt,certs/tls.crt,certs/tls.key
 #
 # 3. kubectl apply -f kubernetes.yaml && sh kubernetes-update.sh
 #
 # Repeat step 3 for each change of the image or of the pods.
 #
-# Clients in the same namespace use http://synod:7600.
+# Clients use https://synod:7600 or https://synod.NAMESPACE.svc:7600, with certs/ca.crt.
+# A cluster that runs without TLS needs the steps in docs/guide/containers.md in place of step 3.
 
 # One configuration for all pods. Only the id differs, which each pod gets from its name.
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: synod
+  name: synod-config
   labels: { app: synod }
 data:
   config.json: |
@@ -26,12 +30,21 @@ data:
       "listen": { "client": { "host": "::" }, "peer": { "host": "::" } },
       "secretFile": "/etc/synod/secrets/secret",
       "adminTokenFile": "/etc/synod/secrets/admin-token",
+      "tls": {
+        "client": { "certFile": "/etc/synod/tls/tls.crt", "keyFile": "/etc/synod/tls/tls.key" },
+        "peer": {
+          "certFile": "/etc/synod/tls/tls.crt",
+          "keyFile": "/etc/synod/tls/tls.key",
+          "caFile": "/etc/synod/tls/ca.crt",
+          "requireCertificate": true
+        }
+      },
       "timing": { "historyMs": 86400000 },
       "limits": { "historyRevisions": 1000000000 },
       "members": [
-        { "id": 1, "peerUrl": "http://synod-1.synod-replicas:7601", "clientUrl": "http://synod-1.synod-replicas:7600" },
-        { "id": 2, "peerUrl": "http://synod-2.synod-replicas:7601", "clientUrl": "http://synod-2.synod-replicas:7600" },
-        { "id": 3, "peerUrl": "http://synod-3.synod-replicas:7601", "clientUrl": "http://synod-3.synod-replicas:7600" }
+        { "id": 1, "peerUrl": "https://synod-1.synod-replicas:7601", "clientUrl": "https://synod-1.synod-replicas:7600" },
+        { "id": 2, "peerUrl": "https://synod-2.synod-replicas:7601", "clientUrl": "https://synod-2.synod-replicas:7600" },
+        { "id": 3, "peerUrl": "https://synod-3.synod-replicas:7601", "clientUrl": "https://synod-3.synod-replicas:7600" }
       ]
     }
 ---
@@ -129,9 +142,11 @@ spec:
                 configMapKeyRef: { name: synod-founded, key: mayFound, optional: true }
             # For `kubectl exec synod-1 -- synod status`.
             - name: SYNOD_ENDPOINTS
-              value: http://synod-1.synod-replicas:7600,http://synod-2.synod-replicas:7600,http://synod-3.synod-replicas:7600
+              value: https://synod-1.synod-replicas:7600,https://synod-2.synod-replicas:7600,https://synod-3.synod-replicas:7600
             - name: SYNOD_TOKEN_FILE
               value: /etc/synod/secrets/admin-token
+            - name: SYNOD_CACERT
+              value: /etc/synod/tls/ca.crt
           ports:
             - { name: client, containerPort: 7600 }
             - { name: peer, containerPort: 7601 }
@@ -167,12 +182,15 @@ spec:
             - { name: tmp, mountPath: /tmp }
             - { name: config, mountPath: /etc/synod/config, readOnly: true }
             - { name: secrets, mountPath: /etc/synod/secrets, readOnly: true }
+            - { name: tls, mountPath: /etc/synod/tls, readOnly: true }
       volumes:
         - { name: tmp, emptyDir: {} }
         - name: config
-          configMap: { name: synod }
+          configMap: { name: synod-config }
         - name: secrets
           secret: { secretName: synod, defaultMode: 0400 }
+        - name: tls
+          secret: { secretName: synod-tls, defaultMode: 0400 }
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -143,7 +143,7 @@ describe('for Kubernetes,', () => {
     { length: set.spec.replicas },
     (_, index) => set.spec.ordinals.start + index,
   );
-  const text = partOf('ConfigMap').data['config.json'] ?? '';
+  const text = partOf('ConfigMap', 'synod-config').data['config.json'] ?? '';
 
   test.each(ids)('the one configuration is valid for pod %i', (id) => {
     const file = path.join(makeFolder(), 'config.json');
@@ -165,12 +165,15 @@ describe('for Kubernetes,', () => {
     const { listen, members, replicaId } = loaded.config;
     expect(replicaId).toBe(id);
     expect(loaded.config).toMatchObject(UNDO_HISTORY);
+    const onlyTls = { allowPlainText: false };
+    expect(loaded.config.tls).toMatchObject({ client: onlyTls, peer: onlyTls });
+    expect(JSON.stringify(container.env)).not.toContain('http://');
     const hosts = ids.map((member) => `synod-${member}.${set.spec.serviceName}`);
     expect(members).toEqual(
       hosts.map((host, index) => ({
         id: ids[index],
-        peerUrl: `http://${host}:${listen.peer.port}`,
-        clientUrl: `http://${host}:${listen.client.port}`,
+        peerUrl: `https://${host}:${listen.peer.port}`,
+        clientUrl: `https://${host}:${listen.client.port}`,
       })),
     );
   });

@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { Counter } from './counter.ts';
-import { guide, NEXT_IMAGE, type Operator, type Steps } from './operator.ts';
+import { CLI, guide, NEXT_IMAGE, type Operator, type Steps } from './operator.ts';
 
 export function manifestSteps(operator: Operator): Steps {
   const token = randomBytes(32).toString('hex');
-  const counter = new Counter(`http://synod.${operator.namespace}.svc:7600`, { token });
+  const service = `synod.${operator.namespace}.svc`;
+  let counter: Counter;
   const underLoad = (disturb: () => Promise<unknown>) => () =>
     counter.during(async () => [await disturb(), await operator.untilVoters(3)]);
   return {
@@ -14,6 +15,10 @@ export function manifestSteps(operator: Operator): Steps {
       await operator.run(
         `kubectl create secret generic synod --from-literal=secret=${randomBytes(32).toString('hex')} --from-literal=admin-token=${token}`,
       );
+      await operator.run(`node ${CLI} certs plain --name tls --host ${service} $(seq -f 'synod-%g.synod-replicas' 9)
+        kubectl create secret generic synod-tls --from-file=plain/ca.crt,plain/tls.crt,plain/tls.key`);
+      const ca = await operator.run('cat plain/ca.crt');
+      counter = new Counter(`https://${service}:7600`, { ca, token });
       await operator.run(guide('manifest'));
       await operator.untilVoters(3);
       await operator.run('kubectl exec synod-1 -- mktemp; kubectl get configmap synod-founded');
