@@ -58,10 +58,11 @@ unpack_npm() {
   ln -s lib/node_modules/synod/config "$unpacked/config"
 }
 
-# Checks the folder's configuration, with the variables that systemd gives an installed replica.
+# Checks the folder's configuration, with the data in $1 and the variables that systemd gives a replica.
 check_configuration() {
   "$node" -e '
-    const [, synod, config] = process.argv;
+    const [, synod, config, data] = process.argv;
+    if (data) process.env.SYNOD_DATA_DIR = data;
     const file = "/etc/synod/replica.env";
     const isUsed = fs.existsSync(file) && fs.existsSync("/etc/synod/config.json");
     const assignment = /^[ \t]*(SYNOD_\w+)[ \t]*=[ \t]*(?:\x27([^\x27]*)\x27|"((?:\\[^]|[^"\\])*)"|((?:\\[^]|.)*))/gm;
@@ -71,7 +72,7 @@ check_configuration() {
       process.env[name] = single ?? unescaped(double, /\\(["\\\x60$\n])/g) ?? unescaped(bare.trim(), /\\([^])/g);
     const args = ["serve", "--config", config, "--check"];
     process.exit(child_process.spawnSync(synod, args, { stdio: "inherit" }).status ?? 1);
-  ' "$synod" "$here/config.json"
+  ' "$synod" "$here/config.json" "$1"
 }
 
 # Runs "synod upgrade check" of the new version on the members that the installed configuration names.
@@ -373,12 +374,13 @@ else
 fi
 node=$(dirname "$(realpath "$synod")")/../libexec/node
 [ -x "$node" ] || node=node
-check_configuration ||
-  fail "the check of $here/config.json failed, so nothing was changed: correct what it names above, there or in /etc/synod/replica.env" $?
 data_dir_of() {
   (cd /etc/synod && realpath -m "$(setting_in dataDir "$1")") 2> /dev/null || true
 }
 used=$(data_dir_of /etc/synod/config.json) named=$(data_dir_of "$(realpath "$here/config.json")")
+if [ $restore = yes ]; then checked=$restored; else checked=$named; fi
+check_configuration "$checked" ||
+  fail "the check of $here/config.json failed, so nothing was changed: correct what it names above, there or in /etc/synod/replica.env" $?
 [ $restore = yes ] || [ ! -e "$used/genesis.json" ] || [ -e "$named/genesis.json" ] ||
   grep -qs '^SYNOD_DATA_DIR=' /etc/synod/replica.env ||
   fail "the data is in $used, so with the new dataDir the replica would start empty. Nothing was changed: set dataDir back. To use another disk, mount it at /var/lib/synod"

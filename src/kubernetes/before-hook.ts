@@ -4,6 +4,7 @@ import { commandText, homeOf, interrupt, mayRun, ordersCluster } from './cluster
 import { noteRevokedTokens } from './declared-access.ts';
 import type { Hook } from './hook.ts';
 import {
+  checkAccessControl,
   checkCredentials,
   checkDeclarations,
   checkLevel,
@@ -30,6 +31,7 @@ const STEPS = [
   provideSecrets,
   checkCredentials,
   checkLevel,
+  checkAccessControl,
   checkDeclarations,
   endOtherJobs,
   // They may have changed the record until now.

@@ -1,4 +1,6 @@
 /** Refuses a plan that would fail halfway, or do harm. None of these steps changes anything. */
+import { z } from 'zod';
+import { hasCode } from '../notices/notice.ts';
 import { UsageError } from '../process/exit-status.ts';
 import { type ClusterRecord, homeOf, mayRun, NO_RECORD, ordersCluster } from './cluster-record.ts';
 import { hasSecret } from './declarations.ts';
@@ -139,6 +141,23 @@ export async function checkLevel(hook: Hook): Promise<Progress> {
   const replicas = await hook.connect();
   mustPause(hook.plan, await Promise.all(ready.map(({ id }) => replicas.viewOf(id))));
   return DONE;
+}
+
+const openSchema = z.object({ listen: z.object({ client: z.object({ open: z.literal(true) }) }) });
+
+/** While access control is off, a pod starts only with the setting that allows it. */
+export async function checkAccessControl(hook: Hook): Promise<Progress> {
+  const ready = (await hook.objects.pods()).filter(({ state }) => state === 'ready');
+  const isOpen = openSchema.safeParse(hook.plan.settings).success;
+  if (isOpen || ready.length === 0 || !(await keepsCluster(hook))) return DONE;
+  const replicas = await hook.connect();
+  const views = await Promise.all(ready.map(({ id }) => replicas.viewOf(id)));
+  if (!views.some(({ warningCodes = [] }) => hasCode(warningCodes, 'access_off'))) return DONE;
+  throw new UsageError(
+    'no replica was stopped, because an admin has turned access control off, and other pods can reach the replicas',
+    'turn it on with PUT /v1/access and {"enabled":true}',
+    'or, if they may read and change all data, add --set settings.listen.client.open=true',
+  );
 }
 
 export async function checkDeclarations(hook: Hook): Promise<Progress> {

@@ -107,7 +107,7 @@ describe('sources', () => {
     });
     expect(config.timing).toMatchObject({ tickMs: 13, heartbeatMs: 62, requestMs: 5000 });
     expect(config.log).toEqual({ level: 'warn', format: 'auto' });
-    expect(config.listen.client).toEqual({ host: '127.0.0.1', port: 7700 });
+    expect(config.listen.client).toEqual({ host: '127.0.0.1', port: 7700, open: false });
   });
 
   test('everything can come from variables, with the members as JSON', () => {

@@ -36,6 +36,7 @@ export class ModelCluster {
   level = 8;
   /** The replicas of 0.8.0 that have yet to migrate. */
   migrating: readonly number[] = [];
+  isAccessOff = false;
   access = emptyAccess();
   /** What a restore brings back. By default, the last state. */
   archived: ModelAccess | undefined;
@@ -100,7 +101,10 @@ export class ModelCluster {
       replica,
       ready,
       reasons: [],
-      warningCodes: this.migrating.includes(replica) && this.#isOld(replica) ? [migration] : [],
+      warningCodes: [
+        ...(this.migrating.includes(replica) && this.#isOld(replica) ? [migration] : []),
+        ...(this.isAccessOff ? [{ code: 'access_off', values: {}, text: '' }] : []),
+      ],
       leader: ready ? 2 : null,
       level: this.level,
       quorums: { phase1: quorum, phase2: quorum },

@@ -41,6 +41,7 @@ export interface Command extends Partial<Plan['restore']> {
   readonly archive?: string;
   readonly size?: string;
   readonly pauseFor?: string;
+  readonly settings?: Plan['settings'];
 }
 
 export const PLAN: Plan = {
@@ -97,6 +98,7 @@ function planOf(command: Command): Plan {
     replicas: command.replicas ?? 3,
     restore: { from, to, replaces },
     pauseFor: command.pauseFor ?? '',
+    settings: command.settings ?? {},
     storage: { ...PLAN.storage, size: command.size ?? PLAN.storage.size },
     archive: { to: archive, name: archive && `chart:${archive}` },
     tokens: Object.fromEntries(tokens.map((name) => [name, tokenOf(name, command)])),

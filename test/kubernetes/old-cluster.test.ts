@@ -19,6 +19,7 @@ test.each([
   { age: { level: 7 }, pauseFor: '', why: 'runs at level 7' },
   { age: { level: 7 }, pauseFor: '0.8.0', why: 'runs at level 7' },
   { age: { migrating: [3] }, pauseFor: '', why: 'replica 3 has not finished its migration' },
+  { age: { isAccessOff: true }, pauseFor: '', why: 'settings.listen.client.open=true' },
 ])('an upgrade is refused before anything changes: $why', ({ age, pauseFor, why }) =>
   forEachSeed(async (release) => {
     await installOld(release, age);
@@ -29,6 +30,13 @@ test.each([
     expect(state()).toEqual(before);
   }),
 );
+
+test('a cluster with access control off is upgraded with the setting that allows it', () =>
+  forEachSeed(async (release) => {
+    await installOld(release, { isAccessOff: true });
+    await succeed(release, { settings: { listen: { client: { open: true } } } });
+    expect(release.api.set?.image).toBe('a');
+  }));
 
 test('if the hook finds no ready pod, the Job refuses before it stops one', () =>
   forEachSeed(async (release) => {

@@ -141,10 +141,7 @@ async function fillDirectories(options: NewClusterOptions, fill: Fill): Promise<
     const membership = { clusterId, epoch, members, quorums, ...levelPart(NEWEST_LEVEL) };
     for (const directory of directories)
       made = await fillDirectory(directory, membership, options, fill);
-    for (const directory of directories) {
-      if (made?.isGuarded === true) directory.noteGuarded(true);
-      markFinished(directory.path);
-    }
+    for (const { path } of directories) markFinished(path);
   } finally {
     for (const directory of directories) await directory.close();
   }
@@ -157,6 +154,7 @@ async function fillDirectories(options: NewClusterOptions, fill: Fill): Promise<
 export async function fillDirectory(
   directory: Pick<DataDirectory, 'incarnation' | 'replicaId' | 'noteLevel' | 'storeGenesis'> & {
     readonly state: Database;
+    noteGuarded?(isGuarded: boolean): void;
   },
   membership: Membership,
   { nowMs, shortRevisions, sourceLevel }: Numbering,
@@ -182,6 +180,7 @@ export async function fillDirectory(
   const stored = directory.storeGenesis(membership);
   if (stored.type === 'refused') throw new StorageError(stored.reason);
   const { isOn, tokens, users } = readAccess(engine);
+  if (isOn !== undefined) directory.noteGuarded?.(isOn);
   const access = { isGuarded: isOn === true, hasCredentials: tokens.size + users.size > 0 };
   return { membership, appliedUpTo, revision, isClockBehind, repairs, ...access };
 }
