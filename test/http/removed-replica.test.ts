@@ -40,3 +40,11 @@ test('a removed replica gives no linearizable view of the members', async () => 
   expect(await refused.json()).toMatchObject({ code: 'removed' });
   expect(replica.readOptions).toMatchObject([{ consistency: 'linearizable' }]);
 });
+
+test('a removed replica, which hears of no revoked token, does not serve its log', async () => {
+  const { replica, url } = await start();
+  await fetch(`${url}/v1/kv/password`, { method: 'PUT', body: 'secret' });
+  replica.removed = true;
+  for (const path of ['/v1/log', '/v1/log/1'])
+    expect(await (await fetch(url + path)).json()).toMatchObject({ status: 503, code: 'removed' });
+});

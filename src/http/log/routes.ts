@@ -11,6 +11,7 @@ import { invalid, MAX_WHOLE, parseQuery } from '../request/query.ts';
 import { quoteBytes } from '../request/quoting.ts';
 import { logEntrySchema, logPageSchema } from './schemas.ts';
 import { respondInPieces, readPageWhenRoom } from '../response/backpressure.ts';
+import { notDone } from '../response/outcome.ts';
 import { withCommas } from '../response/json-pieces.ts';
 import { jsonLogEntry, type LogView } from './log-json.ts';
 import {
@@ -32,7 +33,7 @@ const SLOT_IN_PATH: PathParameter = {
   schema: { type: 'integer', format: 'int64', minimum: 1, maximum: MAX_WHOLE },
 };
 
-const problems = [...LOCAL_READ_PROBLEMS, 'compacted', 'internal'] as const;
+const problems = [...LOCAL_READ_PROBLEMS, 'removed', 'compacted', 'internal'] as const;
 
 const LOG = {
   id: 'readLog',
@@ -149,6 +150,8 @@ export function readLog(
   range: LogRange,
   done: (entries: readonly LogEntry[]) => void,
 ): void {
+  // A removed replica never learns that a token was revoked, and the log has values.
+  if (exchange.context.replica.isRemoved()) return exchange.refuse(notDone('removed'));
   if (range.to < range.from) {
     done([]);
     return;
