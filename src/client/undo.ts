@@ -110,7 +110,14 @@ function expectedOf(step: Step): Result {
  * Whether an item is a place in the queue of an etcd lock or election: `NAME/LEASE`, under that
  * lease. Its owner would not know that it is back, so it would block all others until the lease ends.
  */
-function isQueueKey({ contentType, key, key64 = '', lease }: ItemJson): boolean {
+export function isQueueKey({
+  contentType,
+  key,
+  key64 = '',
+  lease,
+}: Pick<ItemJson, 'contentType' | 'key' | 'key64'> & {
+  readonly lease?: string | undefined;
+}): boolean {
   if (lease === undefined || contentType !== ETCD_TYPE) return false;
   return (key ?? textOf(fromBase64(key64))).endsWith(`/${Number(lease).toString(16)}`);
 }

@@ -1,5 +1,6 @@
 /** The editor of values: JSON, drafts, and the history with its diffs. */
 import { describe, expect, test } from 'vitest';
+import type { PutOptions } from '../../src/client/client.ts';
 import { hasBrowser, sharedPage, type View, PHONE } from './support/page.ts';
 import { storeOf } from './support/store.ts';
 
@@ -217,6 +218,30 @@ describe.skipIf(!hasBrowser)('the history', () => {
     await view.press('Restore');
     await view.sees('was saved');
     expect((await store.get('gone'))?.text).toBe('missed');
+  });
+
+  test('restores a deleted key with its lease or TTL, and never as a permanent one', async () => {
+    const store = storeOf(page());
+    await using lease = await store.lease({ ttlMs: 600_000 });
+    const history = async (key: string, options: PutOptions) => {
+      await store.put(key, 'here', options);
+      await store.delete(key);
+      const view = await page().open(`keys?key=${key}`);
+      await view.tab.locator('summary').click();
+      return view;
+    };
+    const restored = async (key: string, options: PutOptions) => {
+      const view = await history(key, options);
+      await view.press('Restore this version');
+      await view.press('Restore');
+      await view.sees('was saved');
+      return store.get(key);
+    };
+    expect((await restored('leased', { lease: lease.id }))?.lease).toBe(lease.id);
+    expect((await restored('timed', { ttlMs: 600_000 }))?.ttlMs).toBeGreaterThan(500_000);
+    await (await history('expired', { ttlMs: 1 })).sees('its TTL has ended');
+    const etcd = { lease: lease.id, contentType: 'application/octet-stream' };
+    await (await history(`job/${Number(lease.id).toString(16)}`, etcd)).sees('an etcd lock');
   });
 });
 

@@ -42,6 +42,8 @@ export interface Edit {
   readonly item: Item | undefined;
   /** The revision of the old version that is being restored, if any. */
   readonly restores: number | undefined;
+  /** The lease that the key has or had, so that writing it anew does not make it permanent. */
+  readonly lease?: string | undefined;
   readonly first: Fields;
   readonly fields: Fields;
 }
@@ -62,10 +64,11 @@ addEventListener('beforeunload', (event) => {
 export function editOf(key: Key, item: Item | undefined, earlier?: Item): Edit {
   const source = earlier ?? item;
   const draft = draftOf(source?.bytes ?? new Uint8Array());
-  const first = { key, draft, contentType: source?.contentType, ttl: ownTtlOf(item) };
+  const first = { key, draft, contentType: source?.contentType, ttl: ownTtlOf(item ?? earlier) };
   const restores = earlier?.revision;
   const id = `${restores ?? 'present'} ${byteString(key)}`;
-  return draftOr({ id, isNameOpen: false, item, restores, first, fields: first });
+  const lease = (item ?? earlier)?.lease;
+  return draftOr({ id, isNameOpen: false, item, restores, lease, first, fields: first });
 }
 
 export function newKeyEdit(prefix: string): Edit {

@@ -106,12 +106,13 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
   const isBroken = json?.problem !== undefined;
   const isAsText = isBroken && verdict.value === 'asText';
   const seen = conflict.value === undefined ? item : conflict.value.item;
+  const { lease } = seen ?? edit;
   const put: Put = {
     key: key.value,
     contentType: isAsText && !contentType.startsWith('text/plain') ? PLAIN : contentType,
     revision: seen?.revision,
-    ttl: seen?.lease === undefined ? apiDuration(ttl.value) : undefined,
-    lease: seen?.lease,
+    ttl: lease === undefined ? apiDuration(ttl.value) : undefined,
+    lease,
     file: draft.value.type === 'file' ? draft.value.name : undefined,
   };
   const yours = useMemo(

@@ -6,6 +6,7 @@ import { HistoryGone } from '../../client/errors.ts';
 import { historyEntryOf, Item } from '../../client/item.ts';
 import type { Key } from '../../client/names.ts';
 import { historyItemsIn } from '../../client/routes/kv.ts';
+import { isQueueKey } from '../../client/undo.ts';
 import { texts } from '../app/language.ts';
 import { client, ifPresent } from '../kit/connection.ts';
 import { CursorPages, FIRST_PAGE } from '../kit/cursor-pages.tsx';
@@ -28,6 +29,8 @@ const TEXT = texts(
     oldest: 'The revision before this one is no longer kept.',
     whole: 'Whole value',
     restore: 'Restore this version',
+    ended: 'This version cannot be restored: its lease or its TTL has ended.',
+    released: 'This key belongs to an etcd lock or election, which its owner must take again.',
   },
   {
     title: '历史版本',
@@ -37,6 +40,8 @@ const TEXT = texts(
     oldest: '更早的版本已被清理，无法比较。',
     whole: '完整内容',
     restore: '恢复此版本',
+    ended: '无法恢复此版本：其租约或 TTL 已到期。',
+    released: '该键属于 etcd 锁或选举，须由持有者重新获取。',
   },
 );
 
@@ -100,6 +105,7 @@ export function KeyHistory({ name, onRestore, present, revision }: KeyHistoryPro
               <Revision
                 name={name}
                 item={item}
+                present={present}
                 older={all[at + 1]?.item}
                 newer={all[at - 1]?.item}
                 onRestore={own === present?.revision ? undefined : onRestore}
@@ -114,7 +120,7 @@ export function KeyHistory({ name, onRestore, present, revision }: KeyHistoryPro
   );
 }
 
-interface RevisionProps extends Pick<KeyHistoryProps, 'name' | 'onRestore'> {
+interface RevisionProps extends Pick<KeyHistoryProps, 'name' | 'onRestore' | 'present'> {
   readonly item: Item;
   /** The key's previous version, if it is on the same page of the history. */
   readonly older: Item | undefined;
@@ -149,7 +155,13 @@ function valueOf({ bytes }: Item): ValueStart {
   return { bytes, size: bytes.length };
 }
 
-function Change({ item, name, older, onRestore }: RevisionProps): JSX.Element {
+/** Why a version cannot bring a deleted key back, by the rules of an undo. */
+function obstacleOf(item: Item): 'released' | 'ended' | undefined {
+  if (isQueueKey(item)) return 'released';
+  return item.ttlMs === 0 ? 'ended' : undefined;
+}
+
+function Change({ item, name, older, onRestore, present }: RevisionProps): JSX.Element {
   const text = TEXT.value;
   const isWhole = useSignal(false);
   const reading = useReading(
@@ -157,6 +169,7 @@ function Change({ item, name, older, onRestore }: RevisionProps): JSX.Element {
     async (signal) => older ?? readOlder(name, item, signal),
   );
   const before = reading.value;
+  const obstacle = present === undefined ? obstacleOf(item) : undefined;
   return (
     <>
       <ReadingState of={reading} />
@@ -171,8 +184,9 @@ function Change({ item, name, older, onRestore }: RevisionProps): JSX.Element {
       {(isWhole.value || typeof before === 'string' || reading.failure !== undefined) && (
         <ValueView name={name} item={item} />
       )}
+      {onRestore && obstacle && <p class="fine dim keys-tight">{text[obstacle]}</p>}
       <div class="row keys-actions">
-        {onRestore !== undefined && (
+        {onRestore !== undefined && obstacle === undefined && (
           <button type="button" class="small" onClick={() => onRestore(item)}>
             {text.restore}
           </button>
