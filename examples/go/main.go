@@ -60,7 +60,13 @@ func configure() {
 			if _, _, err := net.SplitHostPort(name); err != nil {
 				name += ":7600"
 			}
-			name = scheme + name
+			// A token leaves this machine in plain text only with an explicit http://.
+			host, _, _ := net.SplitHostPort(name)
+			if os.Getenv("SYNOD_TOKEN_FILE") != "" && host != "localhost" && !net.ParseIP(host).IsLoopback() {
+				name = "https://" + name
+			} else {
+				name = scheme + name
+			}
 		}
 		endpoints = append(endpoints, strings.TrimRight(name, "/"))
 	}

@@ -31,11 +31,12 @@ LOST = (OSError, http.client.HTTPException)
 
 
 def url_of(endpoint):
-    """Completes HOST and HOST:PORT."""
+    """Completes HOST and HOST:PORT. A token leaves this machine in plain text only with http://."""
     if "://" in endpoint:
         return endpoint.rstrip("/")
     port = "" if re.search(r":\d+$", endpoint) else ":7600"
-    return f"{'https' if CACERT else 'http'}://{endpoint}{port}"
+    is_local = re.fullmatch(r"(localhost|127(\.\d+){3}|\[::1\])(:\d+)?", endpoint)
+    return f"{'https' if CACERT or (TOKEN_FILE and not is_local) else 'http'}://{endpoint}{port}"
 
 
 NAMES = os.environ.get("SYNOD_ENDPOINTS", "").replace(",", " ").split()

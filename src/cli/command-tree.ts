@@ -9,6 +9,8 @@ import { undecodedVariables } from './undecoded-words.ts';
 export interface Call<Options> {
   readonly session: Session;
   readonly args: readonly string[];
+  /** Whether the last argument came after `--`. */
+  readonly isAfterDashes?: boolean;
   /** The child program and its arguments. Empty if the command runs no program. */
   readonly program: readonly string[];
   readonly options: Options;
@@ -50,6 +52,9 @@ export function declare(
   return command;
 }
 
+/** Commands that change nothing, and whose output shows which cluster they have asked. */
+const NAME_THEIR_CLUSTER = new Set(['synod status', 'synod health']);
+
 /** Sets the action of a client command. `load` imports its implementation when it is run. */
 export function runs<Options extends OptionValues>(
   command: StrictCommand,
@@ -60,12 +65,15 @@ export function runs<Options extends OptionValues>(
     const own = undecoded.find((name) => name.startsWith('SYNOD_') && !PASSED_ON.test(name));
     if (own !== undefined) command.error(`${own} has bytes that are not UTF-8: correct it`);
     const [run, { openSession }] = await Promise.all([load(), import('./session.ts')]);
-    const { args, program } = command.words;
+    const { args, isAfterDashes = false, program } = command.words;
     process.exitCode = await openSession(command.optsWithGlobals<SessionOptions>(), (session) => {
       for (const name of program.length > 0 ? undecoded : []) {
         session.out.note(`Warning: ${name} is not UTF-8, so ${program[0]} gets it with U+FFFD.`);
       }
-      const call = async () => run({ session, args, program, options: command.opts<Options>() });
+      const call = async () => {
+        if (!NAME_THEIR_CLUSTER.has(command.fullName)) session.refuseUnclearTarget();
+        return run({ session, args, isAfterDashes, program, options: command.opts<Options>() });
+      };
       return call().catch((error: unknown) => rethrow(command, error));
     });
   });

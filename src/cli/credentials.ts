@@ -51,6 +51,10 @@ export class Credentials {
     return (this.files.cacert ?? this.files.cert) !== undefined;
   }
 
+  get hasToken(): boolean {
+    return this.files.tokenFile !== undefined;
+  }
+
   /**
    * Environment variables that pass credentials to a child program, using absolute paths in case it
    * changes directory.

@@ -1,5 +1,5 @@
 /** Resolves the target cluster: options override environment variables, which override contexts. */
-import { endpointsIn, FILE_VARIABLES, withScheme } from '../client/environment.ts';
+import { endpointsIn, FILE_VARIABLES, type Secrets, withScheme } from '../client/environment.ts';
 import { UsageError } from '../process/exit-status.ts';
 import { type Context, contextNamed, readContexts } from './contexts.ts';
 import { type CredentialFiles, Credentials } from './credentials.ts';
@@ -14,6 +14,8 @@ export interface Destination {
   readonly credentials: Credentials;
   /** The context in use, if any. */
   readonly context: Context | undefined;
+  /** Whether it is in use only because it is the current one. */
+  readonly isImplied: boolean;
 }
 
 export function destinationOf(
@@ -37,11 +39,12 @@ export function destinationOf(
     note,
   );
   const list = given ?? context?.endpoints.join(',');
-  return { endpoints: endpointsOf(list, credentials.hasTls), credentials, context };
+  const isImplied = context !== undefined && (given ?? named) === undefined;
+  return { endpoints: endpointsOf(list, credentials), credentials, context, isImplied };
 }
 
 function originOf(endpoint: string): string {
-  return withScheme(endpoint, true).replace(/\/$/, '');
+  return withScheme(endpoint, { hasTls: true }).replace(/\/$/, '');
 }
 
 function variablesOf(context: Context | undefined): NodeJS.ProcessEnv {
@@ -56,9 +59,9 @@ function set(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(names.map((name) => [name, environment[name]]));
 }
 
-/** Parses an endpoint list. The scheme defaults to `https` if a CA or certificate is given. */
-export function endpointsOf(list: string | undefined, hasTls = false): readonly string[] {
-  const endpoints = endpointsIn(list).map((one) => withScheme(one, hasTls));
+/** Parses an endpoint list, and completes its hosts to URLs. */
+export function endpointsOf(list: string | undefined, secrets: Secrets = {}): readonly string[] {
+  const endpoints = endpointsIn(list).map((one) => withScheme(one, secrets));
   const wrong = endpoints.find((one) => URL.parse(one) === null || !/^https?:/i.test(one));
   if (wrong === undefined) return endpoints;
   throw new UsageError(`--endpoints: "${wrong}" is not a URL; write it like http://127.0.0.1:7600`);

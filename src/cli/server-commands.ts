@@ -77,7 +77,8 @@ function addDev(program: StrictCommand, calledAs: CalledAs): void {
           : (await import('./backup/restore.ts')).rehearsal(source, options);
       await noteContext();
       const { runCluster } = await import('../dev/cluster.ts');
-      await runCluster({ ...flags, restore }, dev.settingSources, calledAs);
+      const { noteRunningDev } = await import('./running-dev.ts');
+      await runCluster({ ...flags, restore }, dev.settingSources, calledAs, noteRunningDev);
     },
   );
 }
@@ -86,8 +87,8 @@ async function noteContext(): Promise<void> {
   const { LOCAL, readContexts } = await import('./contexts.ts');
   const { current } = readContexts(process.env);
   if (current === LOCAL) return;
-  const advice = `To send them to this cluster:  synod context use ${LOCAL}`;
-  process.stderr.write(`Warning: commands go to the context "${current}". ${advice}\n`);
+  const advice = `To send commands to this cluster:  synod context use ${LOCAL}`;
+  process.stderr.write(`The current context is "${current}". ${advice}\n`);
 }
 
 function addServe(program: StrictCommand): void {

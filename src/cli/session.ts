@@ -23,6 +23,7 @@ import { CommandError, EXIT, UsageError } from '../process/exit-status.ts';
 import { backupFailure } from './backup/failures.ts';
 import { variableWarnings } from './misspelled-variables.ts';
 import { Output } from './output.ts';
+import { runningDev } from './running-dev.ts';
 import { shellCommand } from '../client/shell-words.ts';
 
 /** The global options that every client command accepts. */
@@ -84,6 +85,7 @@ export class Session {
   readonly hasDefaultTimeout: boolean;
   readonly tokenFile: string | undefined;
   readonly #credentials: Credentials;
+  readonly #isContextImplied: boolean;
   #client: Client | undefined;
   /** The client for short requests. It gives up early if every replica refuses connections. */
   #asker: Client | undefined;
@@ -110,6 +112,7 @@ export class Session {
     this.out = out;
     this.endpoints = destination.endpoints;
     this.context = destination.context;
+    this.#isContextImplied = destination.isImplied;
     const source = options.timeout === undefined ? 'SYNOD_TIMEOUT' : '--timeout';
     const timeout = options.timeout ?? SYNOD_TIMEOUT ?? '';
     this.hasDefaultTimeout = timeout === '';
@@ -124,6 +127,17 @@ export class Session {
 
   get isJson(): boolean {
     return this.options.json === true;
+  }
+
+  /** Throws if the command would go to the current context, but may be meant for `synod dev`. */
+  refuseUnclearTarget(): void {
+    if (!this.#isContextImplied || runningDev() === undefined) return;
+    const name = this.context?.name;
+    throw new CommandError(
+      EXIT.usage,
+      `nothing was sent: "synod dev" is running, but the current context is "${name}"`,
+      ['for "synod dev":  synod context use local', `for "${name}":  synod context use ${name}`],
+    );
   }
 
   /** Returns the TLS settings and token, for connecting to another port of the cluster. */

@@ -61,7 +61,9 @@ export function failureOf(
   if (error instanceof MaybeResent) return lost;
   const hopeless = { ...common, outcome: 'not_applied', retryable: false } as const;
   if (isUnsent && NO_TLS.test(why)) {
-    return { ...hopeless, code: 'no_tls', detail: `${endpoint} does not speak TLS: use http://` };
+    const plain = endpoint.replace(/^https/, 'http');
+    const detail = `${endpoint} does not speak TLS: use ${plain} if requests and tokens may go in plain text`;
+    return { ...hopeless, code: 'no_tls', detail };
   }
   if (OWN_CERTIFICATE.test(why)) {
     const detail = `${endpoint} wants a valid certificate of this client: ${why.trim()}`;

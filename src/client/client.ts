@@ -179,7 +179,7 @@ function openRequests(endpoints: readonly string[], options: ConnectOptions): Re
     options.fetch === undefined ? renewingFetch(options, TLS_FILES.get(options)) : undefined;
   const { fetch = node?.fetch ?? globalThis.fetch } = options;
   const hasTls = (options.ca ?? options.cert) !== undefined;
-  const urls = endpoints.map((one) => withScheme(one, hasTls));
+  const urls = endpoints.map((one) => withScheme(one, { hasTls, hasToken: token !== undefined }));
   return new Requests(urls, {
     transport: transportOf(fetch),
     timeoutMs,
@@ -277,11 +277,12 @@ export class Client extends Store implements AsyncDisposable {
   }
 
   /**
-   * Closes the client. Aborts the signals of all locks and leases, waits up to 5 s for `withLock`
-   * callbacks, then up to 2.5 s for their release. Cancels watches and pending calls.
+   * Closes the client. Aborts the signals of all locks and leases, waits up to 5 s for their holders
+   * to stop, then up to 2.5 s for their release. Cancels watches and pending calls.
    *
    * @example
    * const lock = await store.lock('migration');
+   * lock.signal.addEventListener('abort', () => void lock.release());
    * await store.close();
    * console.log(lock.signal.aborted); // true
    */

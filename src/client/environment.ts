@@ -19,13 +19,24 @@ export const FILE_VARIABLES = {
 const LOCAL_ENDPOINTS = ['http://127.0.0.1:7600', 'http://127.0.0.1:7610', 'http://127.0.0.1:7620'];
 const CLIENT_PORT = 7600;
 const HOST_AND_PORT = /^(?:[\w.-]+|\[[\da-f:.]+\])(:\d+)?$/i;
+const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?$/i;
+
+/** What a client has. A CA or a certificate implies TLS, and so does a token for another machine. */
+export interface Secrets {
+  readonly hasTls?: boolean;
+  readonly hasToken?: boolean;
+}
 
 /** Completes `HOST` and `HOST:PORT` to a URL. Anything else is returned as it is. */
-export function withScheme(endpoint: string, hasTls: boolean): string {
+export function withScheme(
+  endpoint: string,
+  { hasTls = false, hasToken = false }: Secrets,
+): string {
   const [whole, port] = HOST_AND_PORT.exec(endpoint) ?? [];
   // Leave a bare port number unchanged, or URL parsing would take it for an IP address.
   if (whole === undefined || /^\d+(:|$)/.test(whole)) return endpoint;
-  return `${hasTls ? 'https' : 'http'}://${whole}${port === undefined ? `:${CLIENT_PORT}` : ''}`;
+  const isSecure = hasTls || (hasToken && !LOOPBACK.test(whole));
+  return `${isSecure ? 'https' : 'http'}://${whole}${port === undefined ? `:${CLIENT_PORT}` : ''}`;
 }
 
 /** Splits a comma-separated endpoint list. An empty list means the local cluster. */

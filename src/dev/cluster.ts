@@ -57,6 +57,7 @@ export async function runCluster(
   flags: ClusterFlags,
   settings: ConfigSources,
   calledAs: CalledAs,
+  onStart: () => void,
 ): Promise<void> {
   const options = clusterOptions(flags, settings, calledAs);
   const { folder, fresh = false } = options;
@@ -100,6 +101,7 @@ export async function runCluster(
   }
   report(`${shape.replicas} ${shape.replicas === 1 ? 'replica' : 'replicas'}, data in ${folder}`);
   launcher.start();
+  onStart();
   const isReady = await launcher.becomeReady(READY_MS);
   // For the demo, which starts this with an IPC channel. If it has ended, nobody needs to know.
   process.send?.({ isReady }, () => undefined);

@@ -223,11 +223,25 @@ describe('connect() without endpoints', () => {
   });
 
   test.for([
+    ['db1', 'https://db1:7600'],
+    ['10.0.0.1:80', 'https://10.0.0.1:80'],
+    ['127.0.0.1.example', 'https://127.0.0.1.example:7600'],
+    ['http://db1', 'http://db1'],
+    ['127.0.0.2', 'http://127.0.0.2:7600'],
+    ['localhost:1', 'http://localhost:1'],
+    ['[::1]', 'http://[::1]:7600'],
+  ] as const)('sends a token for %s to %s', async ([given, origin]) => {
+    const send = vi.fn<(url: string) => Promise<Response>>(async () => new Response('ok'));
+    await connect(given, { token: 'secret', fetch: send }).request('GET', '/livez');
+    expect(send.mock.calls[0]?.[0]).toBe(`${origin}/livez`);
+  });
+
+  test.for([
     ['db1', false, 'http://db1:7600'],
     ['[::1]:2379', true, 'https://[::1]:2379'],
     ['http://db1', true, 'http://db1'],
     ['7600', false, '7600'],
   ] as const)('completes %s', ([given, hasTls, url]) =>
-    expect(withScheme(given, hasTls)).toBe(url),
+    expect(withScheme(given, { hasTls })).toBe(url),
   );
 });

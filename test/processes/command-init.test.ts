@@ -29,7 +29,8 @@ function operator() {
         return replica;
       }),
     );
-  return { cwd, output, run, serve };
+  const start = (line: string) => synod.start(line.split(' '), { cwd });
+  return { cwd, output, run, serve, start };
 }
 
 test('three addresses become a secured cluster that needs no flag, and a fourth joins', async ({
@@ -254,4 +255,41 @@ test('a usage error shows the help of its command', async () => {
     new RegExp(`${usage}\n.*--non-voting[^]*Examples:`),
   );
   expect((await run('members add four a b')).stderr).toContain(usage);
+});
+
+test('a token goes to a bare host of another machine only over TLS', async () => {
+  const { cwd, output } = operator();
+  writeFileSync(path.join(cwd, 'token'), 'secret');
+  const target = async (words: string) =>
+    /https?:\/\/[\w.]+/.exec(await output(`get a --curl ${words}`))?.[0];
+  expect(await target('--endpoints db1 --token-file token')).toBe('https://db1');
+  expect(await target('--endpoints http://db1 --token-file token')).toBe('http://db1');
+  expect(await target('--endpoints localhost --token-file token')).toBe('http://localhost');
+  expect(await target('--endpoints db1')).toBe('http://db1');
+  await output('context add prod --endpoints db1 --token-file token');
+  expect(await target('--context prod')).toBe('https://db1');
+});
+
+test('while `synod dev` runs, commands go to a context only if it was chosen since', async () => {
+  const { output, run, start } = operator();
+  const port = await freeBasePort();
+  const dev = start(`dev --replicas 1 --port ${port}`);
+  await dev.printed('Ready.');
+  await output('init db1,db2,db3 --name prod');
+  const refused = { status: 2, stderr: expect.stringContaining('synod context use prod') };
+  expect(await run('put a 1 --curl')).toMatchObject(refused);
+  expect(await output('status --curl')).toContain('https://db1');
+  expect(await output('put a 1 --curl --context prod')).toContain('https://db1');
+  await output(`put a 1 --endpoints 127.0.0.1:${port}`);
+  await output('context use prod');
+  expect(await output('put a 1 --curl')).toContain('https://db1');
+  dev.signal('SIGTERM');
+  await dev.ended;
+
+  const again = start(`dev --replicas 1 --port ${port}`);
+  await again.printed('Ready.');
+  expect(await run('put a 1 --curl')).toMatchObject(refused);
+  again.signal('SIGTERM');
+  await again.ended;
+  expect(await output('put a 1 --curl')).toContain('https://db1');
 });

@@ -87,6 +87,21 @@ describe('keys', () => {
     });
   });
 
+  test('after --, a value never names a file or standard input', async () => {
+    const file = path.join(makeFolder(), 'admin-token');
+    writeFileSync(file, 'secret');
+    for (const value of [`@${file}`, '-', '@-']) {
+      expect(await withInput(Buffer.from('secret'), 'put', '--', 'dashes', value)).toMatchObject({
+        status: 2,
+        stderr: expect.stringContaining('--literal'),
+      });
+    }
+    expect(await synod('get', 'dashes')).toMatchObject({ status: 3 });
+    expect(await synod('put', '--literal', '--', 'dashes', '-')).toMatchObject(done);
+    expect(await withInput(Buffer.from('piped'), 'put', '--', 'dashes')).toMatchObject(done);
+    expect(await command().output('get', 'dashes')).toBe('piped');
+  });
+
   test('values of any bytes, from standard input and from files', async () => {
     const bytes = Buffer.from([0, 255, 10, 13, 128, 10]);
     const file = path.join(makeFolder(), 'value');

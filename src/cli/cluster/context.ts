@@ -13,6 +13,7 @@ import {
 import { Credentials } from '../credentials.ts';
 import { endpointsOf } from '../destination.ts';
 import type { Output } from '../output.ts';
+import { forgetRunningDev } from '../running-dev.ts';
 import type { SessionOptions } from '../session.ts';
 import { viewCluster } from './cluster-view.ts';
 
@@ -53,7 +54,7 @@ export function add({ name, options, out }: LocalCall): void {
   const files = Object.entries(credentials.files).flatMap(([field, file]) =>
     file === undefined ? [] : [[field, path.resolve(file)]],
   );
-  const endpoints = endpointsOf(given, credentials.hasTls);
+  const endpoints = endpointsOf(given, credentials);
   const context = { name, endpoints, ...Object.fromEntries(files) };
   // Only the first context becomes current automatically, so the target never changes by surprise.
   const current = saved.contexts.length === 0 ? name : saved.current;
@@ -65,8 +66,9 @@ export function add({ name, options, out }: LocalCall): void {
 
 export function use({ name, options, out }: LocalCall): void {
   const saved = readContexts(process.env);
-  contextNamed(saved, name);
+  const context = contextNamed(saved, name);
   writeContexts(process.env, { ...saved, current: name });
+  if (context !== undefined) forgetRunningDev();
   if (options.json === true) out.json({ current: name });
   else out.line(`commands now go to "${name}"`);
   noteVariables(out);

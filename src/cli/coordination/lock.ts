@@ -36,7 +36,10 @@ export async function lock({
     await ended;
   } else {
     const toRun = { words: program, environment, lost: held.signal };
-    ({ status } = await withPrograms(out, (run) => run(toRun)));
+    ({ status } = await withPrograms(out, (run) => run(toRun)).catch(async (error: unknown) => {
+      await held[Symbol.asyncDispose]();
+      throw error;
+    }));
   }
   if (held.signal.aborted) throw lostBy(held);
   await held[Symbol.asyncDispose]();

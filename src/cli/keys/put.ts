@@ -22,7 +22,12 @@ const STANDARD_INPUT = ['-', '@-', '@/dev/stdin'];
 const TEXT = 'text/plain; charset=utf-8';
 const BYTES = 'application/octet-stream';
 
-export async function put({ args, options, session }: Call<PutOptions>): Promise<void> {
+export async function put({
+  args,
+  isAfterDashes,
+  options,
+  session,
+}: Call<PutOptions>): Promise<void> {
   const [key = '', text] = args;
   const target = keyArgument(key, options);
   const { lease, ttl } = options;
@@ -40,7 +45,7 @@ export async function put({ args, options, session }: Call<PutOptions>): Promise
     lease: lease ?? current?.lease,
     ...(ttl !== undefined && { ttl: apiDuration(parseDuration('--ttl', ttl)) }),
   };
-  const value = await valueOf(text, options);
+  const value = await valueOf(text, options, isAfterDashes);
   if (value.isInput === true && value.body.length === 0) {
     session.out.note(
       `Warning: standard input was empty, so the value is empty. If you mean that, give '' as VALUE.`,
@@ -63,9 +68,21 @@ interface Value {
   readonly isInput?: boolean;
 }
 
-async function valueOf(text: string | undefined, { literal = false }: PutOptions): Promise<Value> {
+async function valueOf(
+  text: string | undefined,
+  { literal = false }: PutOptions,
+  isAfterDashes = false,
+): Promise<Value> {
   if (literal && text === undefined) throw new UsageError('--literal needs a VALUE');
   if (literal && text !== undefined) return { body: text, type: TEXT };
+  // A script that passes on somebody's text means it literally, and one that names a file does not.
+  if (isAfterDashes && /^(-$|@)/.test(text ?? '')) {
+    throw new UsageError(
+      'after --, a VALUE that is - or begins with @ could be the text itself, or name its source',
+      'to write the text itself, add --literal',
+      'to write a file or standard input, leave VALUE out:  synod put -- KEY < FILE',
+    );
+  }
   if (text === undefined ? !process.stdin.isTTY : STANDARD_INPUT.includes(text)) {
     return { body: await readInput(), type: BYTES, isInput: true };
   }

@@ -9,6 +9,8 @@ export interface Words {
   /** The options, by their long names. */
   readonly options: readonly Flag[];
   readonly args: readonly string[];
+  /** Whether the last argument came after `--`. */
+  readonly isAfterDashes?: boolean;
   /** The program and arguments that `lock`, `elect` or `watch` runs. Empty for other commands. */
   readonly program: readonly string[];
   /** Replica settings. Empty unless the command takes settings. */

@@ -32,6 +32,7 @@ class WordReader {
   #command: StrictCommand;
   #program: readonly string[] = [];
   #isAfterDashes = false;
+  #argsBeforeDashes = Infinity;
   #wantsHelp = false;
 
   constructor(root: StrictCommand, words: readonly string[]) {
@@ -66,6 +67,7 @@ class WordReader {
       command,
       options,
       args,
+      isAfterDashes: args.length > this.#argsBeforeDashes,
       program,
       settings: this.#settings,
       wantsHelp: this.#wantsHelp,
@@ -97,6 +99,7 @@ class WordReader {
   #readDashes(): void {
     const lacksName = this.#command.registeredArguments[this.#args.length]?.required === true;
     this.#isAfterDashes = true;
+    this.#argsBeforeDashes = this.#args.length;
     if (!this.#runsProgram || lacksName) return;
     this.#program = this.#left.splice(0);
     // In a script, a missing command after `--` usually comes from an empty variable.
