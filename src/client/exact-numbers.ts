@@ -11,7 +11,10 @@ const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 const LONG_INTEGER = /^-?\d{16,300}$/;
 const UNCERTAIN =
   'this may be the rounded form of a stored number that JavaScript cannot hold, so nothing was ' +
-  'written: change the text with the untyped `update`, or store such numbers as strings';
+  'written: change `item.text` in the untyped `update`, or store such numbers as strings';
+const ROUNDED =
+  'it would replace a stored integer with its rounded form, so nothing was written: use ' +
+  '`update`, which keeps the digits';
 
 interface Numbered {
   /** The parsed JSON, in which each number is an index into `numbers`. */
@@ -52,6 +55,8 @@ export class ExactNumbers {
     const exact = [...after.numbers];
     for (const { at, path, stored } of pairsOf(this.#stored, after)) {
       const text = after.numbers[at] ?? '';
+      // `JSON.stringify` never writes such digits, so the caller has chosen them.
+      if (text !== String(Number(text))) continue;
       const source = this.#sourceOf(text, stored, meanings.get(Number(text)));
       if (source === undefined) throw new InvalidValue(this.#key, [{ message: UNCERTAIN, path }]);
       exact[at] = source;
@@ -81,6 +86,23 @@ export class ExactNumbers {
     const mayBeComputed = stored !== undefined && (this.#moved.has(stored) || isRounded(stored));
     return mayBeComputed ? undefined : text;
   }
+}
+
+/** The integers in JSON that are too large for a double to hold every one of their size. */
+export function longIntegersIn(json: string): readonly string[] {
+  const texts = /\d{16}/.test(json) ? (json.match(STRING_OR_NUMBER) ?? []) : [];
+  return texts.filter((text) => LONG_INTEGER.test(text) && !Number.isSafeInteger(Number(text)));
+}
+
+export function hasRoundedInteger(json: string): boolean {
+  return longIntegersIn(json).some(isRounded);
+}
+
+/** Throws `InvalidValue` if `written` has an integer of `stored` as `JSON.parse` rounds it. */
+export function refuseRounded(key: string, stored: string, written: string): void {
+  const rounded = new Set(longIntegersIn(stored).filter(isRounded).map(Number));
+  if (longIntegersIn(written).some((text) => rounded.has(Number(text))))
+    throw new InvalidValue(key, [{ message: ROUNDED }]);
 }
 
 /** Gives large integers that round alike nearby values that no other number has, in their order. */

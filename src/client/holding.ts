@@ -15,7 +15,7 @@ export interface HoldingOptions {
   readonly sentAtMs: number;
 }
 
-/** How long `close` waits for a `withLock` callback: half of Docker's SIGTERM grace period. */
+/** How long `close` waits for a holder to stop: half of Docker's SIGTERM grace period. */
 const CLOSE_GRACE_MS = 5_000;
 /** How long a shutdown waits for a release: enough to pass over one silent replica. */
 export const RELEASE_MS = 2_500;
@@ -29,6 +29,9 @@ export class Holding implements Holder {
   readonly #unregister: () => void;
   /** Aborts when the callback passed to `run` has finished. */
   #working: AbortController | undefined;
+  /** Aborts when the program gives the lease or lock up. */
+  readonly #givenUp = new AbortController();
+  #isInUse = false;
   #earlierRelease: Promise<unknown> | undefined;
   #released: Promise<void> | undefined;
   #disposed: Promise<void> | undefined;
@@ -43,7 +46,12 @@ export class Holding implements Holder {
     });
     const lost = this.#renewal.signal;
     lost.addEventListener('abort', () => this.#ended.abort(lost.reason));
-    this.#unregister = requests.hold(this, [release, LEASES.revoke(lease)]);
+    const unhold = requests.hold(this, [release, LEASES.revoke(lease)]);
+    this.#unregister = () => {
+      unhold();
+      for (const [key, one] of requests.elections)
+        if (one === lease) requests.elections.delete(key);
+    };
   }
 
   get signal(): AbortSignal {
@@ -51,9 +59,18 @@ export class Holding implements Holder {
   }
 
   notify(code: keyof typeof DETAILS): void {
+    if (code === 'released') this.#givenUp.abort();
     if (this.#released !== undefined) return;
     const failure = { code, detail: DETAILS[code], retryable: false };
     this.#ended.abort(new LeaseLost({ outcome: 'not_applied', ...failure }));
+  }
+
+  /**
+   * Makes `close` give the program time to stop its work, and to release this itself. A program
+   * that shows no sign of doing so may rely on `close` for the release, and is not kept waiting.
+   */
+  markInUse(): void {
+    this.#isInUse = true;
   }
 
   releaseAfter(request: Promise<unknown>): void {
@@ -87,6 +104,7 @@ export class Holding implements Holder {
 
   /** Releases on client shutdown. If a `withLock` callback hangs, its lock is left to expire. */
   async close(): Promise<void> {
+    if (this.#isInUse) await pause(CLOSE_GRACE_MS, this.#givenUp.signal, this.#renewal.signal);
     if (this.#working === undefined) return this.dispose();
     await pause(CLOSE_GRACE_MS, this.#working.signal);
     this.#unregister();

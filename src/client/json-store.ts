@@ -27,7 +27,7 @@ import type { Requests } from './requests.ts';
 import type { DeleteDone, PutDone } from './results.ts';
 import { decode, type InvalidValue, type StandardSchema } from './schema.ts';
 import type { Action, ActionResult, Guard, Transaction, TransactionDone } from './transaction.ts';
-import type { Change } from './update.ts';
+import { type Change, refuseRoundedPut } from './update.ts';
 import type { Watch, WatchEvent, WatchOptions } from './watch.ts';
 import type { WriteOptions } from './write.ts';
 
@@ -163,6 +163,7 @@ export class JsonStore<Input = unknown, Output = Input> {
     check('put: the key', key, KEY);
     checkOptions('put', options, PUT);
     const text = await this.#encode('put', key, value);
+    await refuseRoundedPut(this.#keys, { key, json: text }, options);
     return this.#withValues(await this.#keys.put(key, text, asJson(options)));
   }
 
@@ -183,7 +184,12 @@ export class JsonStore<Input = unknown, Output = Input> {
     check('update: the second argument', change, FUNCTION);
     checkOptions('update', options, UPDATE);
     const changeItem: Change = async (item) => {
-      const { error } = item === undefined ? {} : await decode(this.#schema, item);
+      // After `item.json()`, the untyped `update` would restore the digits a second time.
+      const stored = item && {
+        key: item.key,
+        json: (): unknown => JSON.parse(sourceOf(item.bytes)),
+      };
+      const { error } = stored === undefined ? {} : await decode(this.#schema, stored);
       if (error !== undefined) throw error;
       const numbers = item && new ExactNumbers(item.key, sourceOf(item.bytes));
       const value = await change(numbers?.parse<Input>());

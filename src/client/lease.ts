@@ -44,6 +44,11 @@ class Held implements AsyncDisposable {
     this.#holding = holding;
   }
 
+  /** The signal, for a part of the client, which has no work that `close` must wait for. */
+  static endOf(held: Held): AbortSignal {
+    return held.#holding.signal;
+  }
+
   /**
    * Aborts when the lease or lock is lost, and just before it is released. Stop any work that
    * depends on it. The abort reason is a `LeaseLost`.
@@ -54,6 +59,7 @@ class Held implements AsyncDisposable {
    * await lock.release();
    */
   get signal(): AbortSignal {
+    this.#holding.markInUse();
     return this.#holding.signal;
   }
 
@@ -71,8 +77,10 @@ class Held implements AsyncDisposable {
   }
 
   /** Releases for `await using`. If no replica responds, the lease expires after `ttlMs`. */
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.#holding.dispose();
+  get [Symbol.asyncDispose](): () => Promise<void> {
+    // `await using` reads this where the work begins.
+    this.#holding.markInUse();
+    return () => this.#holding.dispose();
   }
 }
 

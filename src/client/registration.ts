@@ -13,7 +13,7 @@ import { RELEASE_MS } from './holding.ts';
 import { Item } from './item.ts';
 import { objectOf } from './json.ts';
 import { KeySpace } from './key-space.ts';
-import { grantLease, type Lease, type LeaseOptions } from './lease.ts';
+import { grantLease, Lease, type LeaseOptions } from './lease.ts';
 import { type Key, Keyed, keyField } from './names.ts';
 import { CALL, type ConditionOptions, TIME } from './options.ts';
 import { type Content, hasBody, RegisteredValue } from './registered-value.ts';
@@ -321,7 +321,8 @@ export class Registration<Value = unknown> implements AsyncDisposable {
       ttlMs: this.#options.ttlMs ?? TTL_MS,
       ...call,
     });
-    lease.signal.addEventListener('abort', () => this.#drop(lease, asError(lease.signal.reason)));
+    const ended = Lease.endOf(lease);
+    ended.addEventListener('abort', () => this.#drop(lease, asError(ended.reason)));
     this.#lease = lease;
     return lease;
   }
@@ -337,7 +338,7 @@ export class Registration<Value = unknown> implements AsyncDisposable {
   /** Waits until the key changes, the lease is lost, or the time is over. */
   async #untilChange(found: Found, limitMs: number, signal?: AbortSignal): Promise<void> {
     if (this.#needsWrite(found)) return;
-    const wait = new Cutoff(this.#life.signal, this.#lease?.signal, signal);
+    const wait = new Cutoff(this.#life.signal, this.#lease && Lease.endOf(this.#lease), signal);
     wait.limit(Math.min(limitMs, REREAD_MS));
     const options = { key: this.#entry.key, since: found.revision, signal: wait.signal };
     try {

@@ -8,6 +8,7 @@ import { type Failed, failureOf, refusalOf, unsent } from './attempt.ts';
 import { Cutoff, pause } from './cutoff.ts';
 import { Endpoints } from './endpoints.ts';
 import { Aborted, errorOf, type Outcome } from './errors.ts';
+import type { Key } from './names.ts';
 import { ReadinessProbes } from './readiness-probes.ts';
 import { BufferedResponse, StreamedResponse } from './responses.ts';
 import { TokenRotation } from './token-rotation.ts';
@@ -135,6 +136,8 @@ export interface Holder {
 export class TokenEnded extends Error {}
 
 export class Requests {
+  /** The key of each election that this client has won and not released, with its lease. */
+  readonly elections = new Map<Key, string>();
   readonly #endpoints: Endpoints;
   readonly #probes: ReadinessProbes;
   readonly #rotation: TokenRotation | undefined;

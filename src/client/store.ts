@@ -80,15 +80,12 @@ import {
   type TypedTransactionDone,
   writtenOf,
 } from './transaction.ts';
-import { type Change, update } from './update.ts';
+import { type Change, refuseRoundedPut, update } from './update.ts';
 import { WATCH, Watch, type WatchOptions } from './watch.ts';
 import type { Fence, WriteOptions } from './write.ts';
 
 /** The result of winning an election with `elect`: the held lock. */
 export type Elected = Lock;
-
-/** The key and the lease of each election that was won, by its fence. */
-const elections = new WeakMap<Fence, { readonly key: Key; readonly lease: string }>();
 
 const KEYS = kind(
   'an array of strings or Uint8Arrays',
@@ -282,16 +279,16 @@ export class Store {
     check('putJson: the key', key, KEY);
     checkOptions('putJson', options, PUT);
     const { contentType = 'application/json' } = options;
-    return this.#put(key, jsonOf(value), { ...options, contentType });
+    const json = jsonOf(value);
+    await refuseRoundedPut(this, { key, json }, options);
+    return this.#put(key, json, { ...options, contentType });
   }
 
   async #put(key: Key, body: string | Uint8Array, options: PutOptions): Promise<PutDone> {
     const ttl = options.ttlMs === undefined ? undefined : apiDuration(options.ttlMs);
     const whole = this.#space.key(key);
-    const election = options.fence && elections.get(options.fence);
-    // A leader's own key stays under its lease, or it would block the next election.
-    const { lease = election?.key === whole && ttl === undefined ? election.lease : undefined } =
-      options;
+    // Off its lease, the key of an election would outlive its leader, and block the next.
+    const { lease = ttl === undefined ? this.#requests.elections.get(whole) : undefined } = options;
     const json = await this.#write(KV.put(whole, body, { ...options, lease, ttl }));
     return { ...writtenOf(json), prev: itemOrUndefined(json['prev'] ?? null) };
   }
@@ -548,7 +545,7 @@ export class Store {
       try {
         // A predecessor's key has ended with its lock, so a key that exists is somebody else's.
         await this.put(name, value, { fence, lease, ifAbsent: true, signal, timeoutMs });
-        elections.set(fence, { key: this.#space.key(name), lease });
+        this.#requests.elections.set(this.#space.key(name), lease);
         return lock;
       } catch (error) {
         await lock.release().catch(() => undefined);

@@ -1,8 +1,9 @@
 /** Optimistic read-modify-write: retries if another client changed the key in between. */
 import { check, KEY, kind } from './arguments.ts';
-import { bytesOf } from './bytes.ts';
+import { bytesOf, sourceOf } from './bytes.ts';
 import { pause } from './cutoff.ts';
-import { ConditionFailed } from './errors.ts';
+import { ConditionFailed, NotAllowed } from './errors.ts';
+import { ExactNumbers, hasRoundedInteger, longIntegersIn, refuseRounded } from './exact-numbers.ts';
 import { apiDuration, Item } from './item.ts';
 import { type Key, keyField } from './names.ts';
 import { contentTypeOf, type PutOptions, type ReadOptions, type UpdateOptions } from './options.ts';
@@ -40,7 +41,7 @@ export async function update(
   const untilMs = performance.now() + timeoutMs;
   for (let tries = 0; ; tries += 1) {
     const item = await store.get(key, { signal, timeoutMs });
-    const value = await change(item);
+    const value = await changeExactly(item, change);
     if (value === item || (value === null && item === undefined)) return item;
     if (value !== null) check('update: the result of the function', value, CHANGED);
     try {
@@ -51,6 +52,43 @@ export async function update(
     // Back off with jitter, so that conflicting clients do not collide again.
     await pause(Math.random() * Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** tries), signal);
   }
+}
+
+/** Calls `change`. If that has used `item.json()`, long integers get their stored digits back. */
+async function changeExactly(item: Item | undefined, change: Change): Promise<Changed> {
+  if (item === undefined || !hasRoundedInteger(item.text)) return change(item);
+  let numbers: ExactNumbers | undefined;
+  const json = (): unknown =>
+    (numbers ??= new ExactNumbers(item.key, sourceOf(item.bytes))).parse();
+  Object.defineProperty(item, 'json', { value: json, configurable: true });
+  const value = await change(item);
+  Reflect.deleteProperty(item, 'json');
+  const isValue = typeof value === 'string' || value instanceof Uint8Array;
+  if (numbers === undefined || !isValue || !isJson(bytesOf(value))) return value;
+  return numbers.restore(sourceOf(bytesOf(value)));
+}
+
+function isJson(bytes: Uint8Array): boolean {
+  try {
+    JSON.parse(sourceOf(bytes));
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Stops a program that has read a value, and puts it back with its 64-bit ids rounded. */
+export async function refuseRoundedPut(
+  store: Pick<Keys, 'get'>,
+  { key, json }: { readonly key: Key; readonly json: string },
+  { signal, timeoutMs }: PutOptions,
+): Promise<void> {
+  if (longIntegersIn(json).length === 0) return;
+  const item = await store.get(key, { signal, timeoutMs }).catch((error: unknown) => {
+    // A program that may not read the key has rounded none of its numbers.
+    if (!(error instanceof NotAllowed)) throw error;
+  });
+  if (item) refuseRounded(item.key, item.text, json);
 }
 
 /** Puts or deletes a key by compare-and-swap. Keeps its content type, lease and TTL by default. */

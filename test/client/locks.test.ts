@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { connect, LeaseLost, LockHeld } from '../../src/client/client.ts';
 import { startHttp } from '../http/http-fixture.ts';
@@ -117,8 +118,64 @@ test('`close` tells the work under a lock, and keeps the lock until that has end
   });
   await expect(work).rejects.toBeInstanceOf(LeaseLost);
   await closed;
-  await other.lock('a', { waitMs: 0 });
+  await (await other.lock('a', { waitMs: 0 })).release();
   expect((await other.get('checkpoint'))?.text).toBe('7');
+});
+
+test.each(['lock', 'elect', 'lease'] as const)(
+  '`close` keeps what `%s` returned until its holder has stopped',
+  async (call) => {
+    const { store, url } = await startStore();
+    await using other = connect(url);
+    const held = await {
+      lock: () => store.lock('a'),
+      elect: () => store.elect('a', 'anna'),
+      lease: () => store.lease(),
+    }[call]();
+    await store.put('work', '', { lease: 'id' in held ? held.id : held.lease });
+    const told = once(held.signal, 'abort');
+    const closed = store.close();
+    await told;
+    expect(await Promise.race([closed, sleep(200, 'waiting')])).toBe('waiting');
+    expect(await other.count('work')).toBe(1);
+    await held.release();
+    expect(await Promise.race([closed, sleep(2_000, 'waiting')])).toBeUndefined();
+    expect(await other.count('work')).toBe(0);
+  },
+);
+
+test('`close` waits for the end of an `await using`, but not for a lock that is only held', async () => {
+  const { store, url } = await startStore();
+  await using other = connect(url);
+  let closed: Promise<void> | undefined;
+  await store.lock('idle');
+  {
+    await using lock = await store.lock('a');
+    closed = store.close();
+    await (await other.lock('idle', { waitMs: 2_000 })).release();
+    await expect(other.lock('a', { waitMs: 100 })).rejects.toBeInstanceOf(LockHeld);
+    await store.put('checkpoint', '7', { fence: lock.fence });
+  }
+  await closed;
+  await other.lock('a', { waitMs: 0 });
+});
+
+test('a leader that changes its value keeps the key on its lease', async () => {
+  const { store } = await startStore();
+  const team = store.namespace('team/');
+  const anna = await team.elect('leader', 'anna');
+  const { fence, lease } = anna;
+  for (const write of [
+    () => team.put('leader', 'busy', { fence }),
+    () => store.putJson('team/leader', { busy: false }),
+  ]) {
+    await write();
+    expect((await team.get('leader'))?.lease).toBe(lease);
+  }
+  await team.put('other', '', { fence });
+  await anna.release();
+  await team.withLock('leader', (next) => team.put('leader', 'kept', { fence: next }));
+  expect(await team.count()).toBe(2);
 });
 
 test('`close` gives up on work that does not stop, and leaves its lock to expire', async () => {
@@ -176,9 +233,9 @@ test('waiters keep their order over many requests and a broken connection', asyn
 
 test('a wrong ticket is refused', async () => {
   const { store } = await startStore();
-  await store.lock('a');
+  const held = await store.lock('a');
   await expect(store.locks.acquire('a', '1s', { ticket: '7' })).rejects.toThrow('last response');
-  await store.close();
+  await held.release();
 });
 
 test.each(['resigns', 'disappears'])(
@@ -196,16 +253,16 @@ test.each(['resigns', 'disappears'])(
     const nobody = { done: false, value: undefined };
     expect([await observed.next(), await other.observe('leader').next()]).toEqual([nobody, nobody]);
     expect((await other.delete('leader')).deleted).toBe(1);
-    await other.elect('leader', 'berta');
+    const berta = await other.elect('leader', 'berta');
     expect((await observed.next()).value?.text).toBe('berta');
-    await Promise.all([observed.return(), told]);
+    await Promise.all([observed.return(), told, berta.release()]);
   },
 );
 
 test('an election neither replaces nor deletes the key of somebody else', async () => {
   const { store } = await startStore();
   const anna = await store.elect('leader', 'anna');
-  await store.put('leader', 'precious');
+  await store.kv.put('leader', 'precious');
   await anna.release();
   await store.register('taken', 'precious');
   for (const name of ['leader', 'taken']) {

@@ -12,6 +12,7 @@ const HOLDERS: Record<string, (store: Client) => Promise<AsyncDisposable | undef
   'a lease': (store) => store.lease(LONG).then(() => undefined),
   'an election': (store) => store.elect('k', 'v', LONG).then(() => undefined),
   'a lock in `await using`': (store) => store.lock('k', LONG),
+  'a registration': (store) => store.register('k', 'v', LONG).then(() => undefined),
   'a registration in `await using`': (store) => store.register('k', 'v', LONG),
   'work under a lock': async (store) =>
     void store.withLock('k', (_, signal) => once(signal, 'abort'), LONG).catch(() => undefined),
