@@ -186,7 +186,7 @@ export function denied(denial: Denial): Failure {
       `${FAILURES.invalidToken.text}, because ${denial.why.text}`,
     );
   if (denial.type !== 'badCertificate' && denial.type !== 'closed') return DENIALS[denial.type];
-  const why = denial.type === 'closed' ? denial.why.text : denial.why;
+  const why = typeof denial.why === 'string' ? denial.why : denial.why.text;
   return new Failure(FAILURES.noToken.code, `${FAILURES.noToken.text}, because ${why}`);
 }
 

@@ -53,7 +53,7 @@ it.skipIf(program === undefined)('a page of another origin cannot embed a value'
     response.setHeader('Content-Type', 'text/html').end('<!doctype html><body>'),
   );
   await once(other.listen(port, '127.0.0.1'), 'listening');
-  onTestFinished(() => void other.close().closeAllConnections());
+  onTestFinished(() => other.close().closeAllConnections());
   const embedFrom = async (url: string): Promise<unknown> => {
     const page = await BrowserPage.open(browser, url);
     await page.until(`location.href === '${url}' && document.readyState === 'complete'`);

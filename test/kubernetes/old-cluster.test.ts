@@ -19,7 +19,7 @@ test.each([
   { age: { level: 7 }, pauseFor: '', why: 'runs at level 7' },
   { age: { level: 7 }, pauseFor: '0.8.0', why: 'runs at level 7' },
   { age: { migrating: [3] }, pauseFor: '', why: 'replica 3 has not finished its migration' },
-  { age: { isAccessOff: true }, pauseFor: '', why: 'settings.listen.client.open=true' },
+  { age: { isAccessOff: true }, pauseFor: '', why: 'has turned access control off' },
 ])('an upgrade is refused before anything changes: $why', ({ age, pauseFor, why }) =>
   forEachSeed(async (release) => {
     await installOld(release, age);

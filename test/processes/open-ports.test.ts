@@ -151,7 +151,7 @@ test.for(['no admin token', 'access control turned off'])(
     const hasToken = kind !== 'no admin token';
     const upgrade = await beginUpgrade(old, { settings: hasToken ? withAdminToken() : {} });
     const { cluster } = upgrade;
-    if (hasToken) expect((await switchAccess(cluster.replica(1), false)).status).toBe(200);
+    expect((await switchAccess(cluster.replica(1), false)).ok).toBe(hasToken);
     let writes = 0;
     const restart = async (replica: ReplicaProcess, build: string, client: object) => {
       await replica.stop();
