@@ -28,6 +28,7 @@ import {
   type ReportSources,
 } from '../monitoring/reports/cluster-reports.ts';
 import { QuotaUsage } from '../monitoring/reports/quota-usage.ts';
+import { isDataError } from '../runtime/errors.ts';
 import { ResumePoints } from './resume-points.ts';
 import type { Tracer } from '../monitoring/tracing/request-trace.ts';
 
@@ -51,6 +52,11 @@ export interface ApiContext {
   readonly quotaUsage: QuotaUsage;
   readonly reports: ClusterReports;
   readonly resumePoints: ResumePoints;
+  /**
+   * Takes what the code of one request has thrown. If it returns, the replica is unharmed, since
+   * only its loop changes its state: fail that request. Otherwise it throws the error again.
+   */
+  readonly survive: (error: unknown) => void;
   /** Present if spans are exported. */
   readonly tracer: Tracer | undefined;
   readonly traffic: Traffic;
@@ -65,6 +71,8 @@ export interface ApiOptions extends AccessOptions, AuditOptions {
   readonly defaultConsistency?: ApiContext['defaultConsistency'];
   /** The certificate in use on each port with TLS. */
   readonly certificates?: () => Readonly<Record<string, Validity>>;
+  /** Reports a bug that has failed one request. Without it, every bug is fatal. */
+  readonly onRequestBug?: ((error: Error) => void) | undefined;
   readonly reportSources?: ReportSources;
   readonly tracer?: Tracer | undefined;
 }
@@ -109,6 +117,10 @@ export function createApiContext(options: ApiOptions): ApiContext {
     quotaUsage,
     reports: new ClusterReports({ replica, clock, callerLoads, traffic, sources }),
     resumePoints: new ResumePoints(replica, capacity.turns),
+    survive(error) {
+      if (options.onRequestBug === undefined || !isDataError(error)) throw error;
+      options.onRequestBug(error);
+    },
     tracer: options.tracer,
     traffic,
   };

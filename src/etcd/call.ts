@@ -141,8 +141,23 @@ export class Call<Response = never> implements Requester {
   respond(response: Response): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    this.#wire.respond(response);
+    try {
+      this.#wire.respond(response);
+    } catch (error) {
+      this.port.api.survive(error);
+      this.#wire.end(FAILURES.bug);
+    }
     this.#release();
+  }
+
+  /** Runs `step`. A bug in it fails only this call, if the replica can survive it. */
+  attempt(step: () => void): void {
+    try {
+      step();
+    } catch (error) {
+      this.port.api.survive(error);
+      this.fail(FAILURES.bug);
+    }
   }
 
   fail(failure: Failure): void {
@@ -251,7 +266,8 @@ export class Call<Response = never> implements Requester {
   /** Calls `serve` if the caller has this right, and fails the call if not. */
   withRight(right: Right, serve: () => void): void {
     if (this.caller.has(right)) serve();
-    else this.caller.catchUp(() => this.allows(right) && !this.#isOver && serve());
+    else
+      this.caller.catchUp(() => this.attempt(() => this.allows(right) && !this.#isOver && serve()));
   }
 
   hasLostAccess(): boolean {
@@ -278,7 +294,9 @@ export class Call<Response = never> implements Requester {
       if (grant.type === 'refused') return this.fail(notDone(grant.reason));
       if (consistency === 'lease') this.#wire.consistency = grant.consistency;
       try {
-        if (!this.#isOver && this.allows(right)) done(grant.revision, grant.store);
+        this.attempt(
+          () => !this.#isOver && this.allows(right) && done(grant.revision, grant.store),
+        );
       } catch (error) {
         // An item is corrupt. Fail the call, and rethrow so that the replica replaces its state.
         this.fail(FAILURES.unreadable);
@@ -341,7 +359,7 @@ export class Call<Response = never> implements Requester {
     const submit = (): void => port.api.capacity.queues.write(this, operation, options, onOutcome);
     // Defer a large transaction: authorizing and encoding it together would stall the event loop.
     const isLarge = operation.type === 'transaction' && countParts(operation) > PARTS_AT_ONCE;
-    if (isLarge) port.api.capacity.turns.later(submit);
+    if (isLarge) port.api.capacity.turns.later(() => this.attempt(submit));
     else submit();
   }
 

@@ -85,6 +85,7 @@ export const FAILURES = {
     'unavailable',
     'this needs a higher cluster level: upgrade every replica, then run "synod upgrade finish" or POST /v1/cluster/level',
   ),
+  bug: ofServer('internal', "this is a bug in Synod: see the member's log"),
   unreadable: ofServer('unavailable', 'this member could not read its state'),
   tooManyRequests: ofServer('resourceExhausted', 'too many requests'),
   /**

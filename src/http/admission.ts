@@ -34,6 +34,20 @@ type Arrived = Pick<Admitted, 'context' | 'request' | 'response'> & { readonly r
  */
 export function admit(routed: Arrived, serve: (exchange: HttpExchange) => void): void {
   const arrived = routed.context.probePort === undefined ? routed : withProbesOnly(routed);
+  attempt(arrived, () => identify(arrived, serve));
+}
+
+/** Every response depends on who the caller is, so a bug this early closes the connection. */
+function attempt({ context, request }: Arrived, step: () => void): void {
+  try {
+    step();
+  } catch (error) {
+    context.survive(error);
+    request.socket.destroy();
+  }
+}
+
+function identify(arrived: Arrived, serve: (exchange: HttpExchange) => void): void {
   const { context, request, routing } = arrived;
   const { socket } = request;
   const secret = bearerOf(request);
@@ -44,7 +58,7 @@ export function admit(routed: Arrived, serve: (exchange: HttpExchange) => void):
     const exchange = exchangeOf(arrived, caller, secret);
     if (exchange !== undefined) serve(exchange);
   };
-  if (isInDoubt(arrived, caller)) caller.catchUp(judge);
+  if (isInDoubt(arrived, caller)) caller.catchUp(() => attempt(arrived, judge));
   else judge();
 }
 

@@ -119,6 +119,7 @@ export class HttpContext implements ApiContext {
   readonly intake: FairQueue;
   readonly onLimit: ApiContext['onLimit'];
   readonly outage: ApiContext['outage'];
+  readonly survive: ApiContext['survive'];
   isClosing = false;
   listStreams = 0;
   /** Open watches. Each one ends its stream when the server closes. */
@@ -171,6 +172,7 @@ export class HttpContext implements ApiContext {
     this.intake = api.intake;
     this.onLimit = api.onLimit;
     this.outage = api.outage;
+    this.survive = api.survive;
     this.metrics = api.metrics;
     this.resumePoints = api.resumePoints;
     this.unsent = new UnsentResponses(options.limits, options.clock, this.capacity.memory);

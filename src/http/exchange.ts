@@ -12,7 +12,7 @@ import { withTagAdvice } from './mistakes/altered-tag.ts';
 import { withMeantCommand } from './mistakes/meant-command.ts';
 import { plusHint } from './mistakes/plus-hint.ts';
 import type { Replay } from './response/outcome.ts';
-import { asProblem, type Json, type Problem, PROBLEM_TYPE, renderProblem } from './problem.ts';
+import { asProblem, type Json, Problem, PROBLEM_TYPE, renderProblem } from './problem.ts';
 import { type RequestHeaders, SAFE_METHODS } from './request/headers.ts';
 import { isAscii } from './request/key-encoding.ts';
 import type { Target } from './request/target.ts';
@@ -275,8 +275,18 @@ export class HttpExchange implements Requester {
     this.respond(status, revision, ['Content-Type', 'application/json', ...headers], json);
   }
 
-  /** Runs `step`. If it throws a `Problem`, sends that as the error response. */
+  /** Runs `step`. If it throws a `Problem`, sends that. A bug fails the request too, if it can. */
   attempt(step: (exchange: HttpExchange) => void): void {
+    try {
+      this.#runOrRefuse(step);
+    } catch (error) {
+      this.context.survive(error);
+      if (this.#isDone || this.response.headersSent) this.request.socket.destroy();
+      else this.refuse(new Problem('internal', "this is a bug in Synod: see the replica's log"));
+    }
+  }
+
+  #runOrRefuse(step: (exchange: HttpExchange) => void): void {
     try {
       step(this);
     } catch (error) {

@@ -53,7 +53,7 @@ export function route(
   };
 }
 
-/** An error in a handler or a hook is a bug and must end the process. Fastify would swallow it. */
+/** An error that the replica cannot survive must end the process. Fastify would swallow it. */
 export function crash(error: unknown): void {
   queueMicrotask(() => {
     throw error;

@@ -150,6 +150,7 @@ function buildApi(parts: Parts): ApiContext {
     clock: CLOCK,
     metrics: monitor.metrics,
     onLimit: monitor.onLimit,
+    onRequestBug: (err) => logger.error({ err }, `a request failed on a bug: ${err.message}`),
     defaultConsistency: config.defaultConsistency,
     certificates: () => credentials.certificates,
     adminToken,

@@ -23,6 +23,7 @@ import {
 } from 'node:crypto';
 import type { ReplicaId } from '../paxos/ballot.ts';
 import type { Incarnation } from '../paxos/membership.ts';
+import { isDataError } from '../runtime/errors.ts';
 import type { Allocate } from '../runtime/scratch.ts';
 import { BODY_MAC_CHARS, BodyMacs } from './body-macs.ts';
 import { MAX_REPLICA_ID } from './limits.ts';
@@ -210,7 +211,7 @@ function parseEnvelope(frame: Buffer, allocate: Allocate | undefined): Envelope 
       body: fields.body,
     };
   } catch (error) {
-    if (error instanceof Malformed || error instanceof SyntaxError) return 'badFrame';
+    if (error instanceof Malformed || isDataError(error)) return 'badFrame';
     throw error;
   }
 }

@@ -35,6 +35,7 @@ interface Options {
   readonly version?: string;
   readonly tls?: PortTls;
   readonly jwts?: Jwts;
+  readonly onRequestBug?: (error: Error) => void;
   readonly plan?: Partial<Plan>;
   readonly defaultConsistency?: 'lease';
 }
@@ -51,6 +52,7 @@ export async function servePort(options: Options = {}) {
   const {
     defaultConsistency = 'linearizable',
     isGuarded = false,
+    onRequestBug,
     tls,
     version = NEW_VERSION,
   } = options;
@@ -80,7 +82,15 @@ export async function servePort(options: Options = {}) {
     : {};
   const reached = new Set<string>();
   const onLimit = (limit: string): void => void reached.add(limit);
-  const api = createApiContext({ replica, limits, clock, onLimit, defaultConsistency, ...guarded });
+  const api = createApiContext({
+    replica,
+    limits,
+    clock,
+    onLimit,
+    defaultConsistency,
+    onRequestBug,
+    ...guarded,
+  });
   const { capacity, metrics } = api;
   const port = new EtcdPort({
     api,

@@ -52,6 +52,13 @@ describe('a frame', () => {
     expect(signerOf(3).verify(line)).toBe('wrongDestination');
   });
 
+  it('is refused if it is signed, but too deep to be parsed', () => {
+    const head = JSON.stringify({ version: 5, ...HEADER, ...KNOWN_WRITES }).slice(0, -1);
+    const deep = '['.repeat(50_000) + ']'.repeat(50_000);
+    const body = `{"type":"chosenSlots","bytes":"${'A'.repeat(8192)}","slots":${deep}}`;
+    expect(verifyFrame(KEY, signed(`${head},"body":${body}}`))).toBe('badFrame');
+  });
+
   it('is JSON whose MAC anybody with the secret can compute', () => {
     const line = signerOf(1).sign(2, message).toString();
     const { mac, frame } = JSON.parse(line);

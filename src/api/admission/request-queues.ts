@@ -19,6 +19,8 @@ export interface Requester {
   /** The time for waiting and working together, if it is more than the `deadlineMs` of the work. */
   readonly patienceMs?: number;
   readonly span?: RequestSpan | undefined;
+  /** Runs the request's own code, so that what it throws does not reach the replica's loop. */
+  attempt(step: () => void): void;
 }
 
 /** The writes of nine replicas together stay below the leader's `pendingRequests`. */
@@ -36,15 +38,15 @@ interface Work {
 
 /** Reads without queueing, as a step of the request's span if it has one. */
 export function timedRead(
-  { replica, span }: Requester,
+  by: Requester,
   options: ReadOptions,
   done: (grant: ReadGrant) => void,
 ): void {
-  if (span === undefined) return replica.read(options, done);
-  span.begin('confirm read');
+  const { replica, span } = by;
+  span?.begin('confirm read');
   replica.read(options, (grant) => {
-    span.endStep();
-    done(grant);
+    span?.endStep();
+    by.attempt(() => done(grant));
   });
 }
 
@@ -66,10 +68,9 @@ export class RequestQueues {
   /** A write that is cancelled or runs out of time while it waits is never applied. */
   write(by: Requester, operation: Operation, options: WriteOptions, done: WriteDone): void {
     const { span } = by;
-    if (span === undefined) return this.#write(by, operation, options, done);
-    this.#write(by, operation, { timer: span, ...options }, (outcome, trace) => {
-      span.endStep();
-      done(outcome, trace);
+    this.#write(by, operation, span ? { timer: span, ...options } : options, (outcome, trace) => {
+      span?.endStep();
+      by.attempt(() => done(outcome, trace));
     });
   }
 
@@ -82,11 +83,20 @@ export class RequestQueues {
       this.#writes.leave(places);
       done(outcome, trace);
     };
-    if (this.#writes.tryEnter(places)) return by.replica.write(operation, options, leave);
+    const submit = (timed: WriteOptions): void => {
+      try {
+        by.replica.write(operation, timed, leave);
+      } catch (error) {
+        // The operation could not be encoded, so `leave` will never be called.
+        this.#writes.leave(places);
+        throw error;
+      }
+    };
+    if (this.#writes.tryEnter(places)) return submit(options);
     this.#wait(this.#writes, by, {
       places,
       deadlineMs: options.deadlineMs,
-      start: (deadlineMs) => by.replica.write(operation, { ...options, deadlineMs }, leave),
+      start: (deadlineMs) => by.attempt(() => submit({ ...options, deadlineMs })),
       drop: () => done({ type: 'notApplied', reason: 'deadline' }),
     });
   }

@@ -8,6 +8,7 @@ import { compactVerify } from 'jose/jws/compact/verify';
 import { decodeJwt } from 'jose/jwt/decode';
 import type { IssuerSettings } from '../../config/jwt-settings.ts';
 import type { Notice } from '../../notices/notice.ts';
+import { messageOf } from '../../runtime/errors.ts';
 import { type Claims, quoted, readClaims, tokenFor, whyNoRule } from './claims.ts';
 import { IssuerKeys, type KeysOptions } from './issuer-keys.ts';
 import type { PublicKey } from './public-keys.ts';
@@ -150,9 +151,14 @@ export class JwtVerifier implements Jwts {
   }
 
   #renew(evidence: Evidence): JwtVerdict {
-    const verdict = this.#verdictOf(evidence);
-    if (verdict.type !== 'unchecked') evidence.known = { changes: this.#changes, verdict };
-    return verdict;
+    try {
+      const verdict = this.#verdictOf(evidence);
+      if (verdict.type !== 'unchecked') evidence.known = { changes: this.#changes, verdict };
+      return verdict;
+    } catch (error) {
+      // Timers and the queue of signatures judge too, where no request would catch this.
+      return refused(`Synod has failed to judge it: ${quoted(messageOf(error))}`);
+    }
   }
 
   /** Makes `review` return true from this time on, so that the JWT's streams are ended. */

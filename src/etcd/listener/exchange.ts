@@ -142,13 +142,13 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
     const { port, route } = this;
     const { awaitingStart } = this.#load;
     if (!waitsForStart(port, route.name) || awaitingStart.size >= port.limits.inFlightRequests) {
-      return this.#identify(request);
+      return this.#attempt(() => this.#identify(request));
     }
     const untilMs = port.clock.nowMs() + port.limits.requestMs;
     const look = (): void => {
       if (!this.#isOver && waitsForStart(port, route.name) && port.clock.nowMs() < untilMs) return;
       awaitingStart.delete(look);
-      if (!this.#isOver) this.#identify(request);
+      if (!this.#isOver) this.#attempt(() => this.#identify(request));
     };
     awaitingStart.add(look);
     this.#holdBody();
@@ -156,6 +156,16 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
 
   get #isOver(): boolean {
     return this.#isClosed || this.#endedAtMs !== Infinity;
+  }
+
+  /** Like `Call.attempt`, for the steps that begin before there is a call. */
+  #attempt(step: () => void): void {
+    try {
+      step();
+    } catch (error) {
+      this.port.api.survive(error);
+      if (!this.#isOver) (this.#call ?? this).end(FAILURES.bug);
+    }
   }
 
   #holdBody(): void {
@@ -174,7 +184,7 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
     this.#head = head;
     if (!isInDoubt(head)) return this.#admit(head);
     this.#holdBody();
-    head.caller.catchUp(() => this.#admit(head));
+    head.caller.catchUp(() => this.#attempt(() => this.#admit(head)));
   }
 
   #admit(head: CallHead): void {
@@ -335,7 +345,7 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
     const call = this.#call;
     if (call === undefined || this.#isDelivering || this.#isWaiting) return;
     this.#isWaiting = true;
-    this.port.api.intake.run(this.connection, () => this.#deliverNow(call));
+    this.port.api.intake.run(this.connection, () => call.attempt(() => this.#deliverNow(call)));
   }
 
   #deliverNow(call: Call<Message>): void {
@@ -414,9 +424,9 @@ export abstract class Exchange implements Wire<Message>, BodyReader {
 
   #whenReady(call: Call<Message>, start: () => void): void {
     if (this.route.method.streams !== undefined && !call.makeLongLived()) return;
-    if (!needsFirstRevision(call)) return start();
+    if (!needsFirstRevision(call)) return call.attempt(start);
     makeFirstRevision(call, () => {
-      if (!call.isOver) start();
+      if (!call.isOver) call.attempt(start);
     });
   }
 

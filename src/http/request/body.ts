@@ -92,11 +92,11 @@ function readPieces(
   if (first !== null) take(first);
 }
 
-/** Runs `step`, but defers it if the body is large and this event loop turn's budget is spent. */
+/** Attempts `step`, but defers it if the body is large and this event loop turn's budget is spent. */
 export function soon(exchange: HttpExchange, bytes: number, step: () => void): void {
-  if (bytes <= SMALL_BYTES) return step();
+  if (bytes <= SMALL_BYTES) return exchange.attempt(step);
   exchange.context.intake.run(exchange.request.socket, () => {
-    if (!exchange.isDone) step();
+    if (!exchange.isDone) exchange.attempt(step);
   });
 }
 
@@ -153,9 +153,9 @@ export function readJson<Schema extends z.ZodType>(
     const step = (): void => {
       const next = steps.next();
       if (next.done === true) done(next.value, body);
-      else soon(exchange, body.length, () => exchange.attempt(step));
+      else soon(exchange, body.length, step);
     };
-    exchange.attempt(step);
+    step();
   });
 }
 

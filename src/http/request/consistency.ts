@@ -91,9 +91,7 @@ export function readWith(
 export function readLatest(exchange: HttpExchange, serve: (store: StoreReader) => void): void {
   const deadlineMs = exchange.context.limits.requestMs;
   const options = { deadlineMs, maxStalenessMs: Infinity, requiresLeader: prefersLeader(exchange) };
-  readWith(exchange, { consistency: 'linearizable', ...options }, ({ store }) =>
-    exchange.attempt(() => serve(store)),
-  );
+  readWith(exchange, { consistency: 'linearizable', ...options }, ({ store }) => serve(store));
 }
 
 /** Like `readLatest`, and also reads the leader's clock, which dates all writes. */

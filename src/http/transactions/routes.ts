@@ -101,7 +101,7 @@ function serveTransaction(exchange: HttpExchange): void {
   const take = (json: TransactionJson, body: Uint8Array): void => {
     const transaction = parseTransaction(json, limits);
     const note = parseNote(json);
-    soon(exchange, body.length, () => exchange.attempt(() => submit(transaction, body, note)));
+    soon(exchange, body.length, () => submit(transaction, body, note));
   };
   readJson(exchange, TRANSACT.body.schema, take, bounds);
 }

@@ -14,6 +14,8 @@ import { startHttp } from '../../http/http-fixture.ts';
 import { put } from '../../replica/calm-world.ts';
 import { eventually } from '../../support/until.ts';
 
+const run = (step: () => void): void => step();
+
 /** Takes all places for writes, until the returned function is called. */
 function occupy(queues: RequestQueues): () => void {
   const ends: (() => void)[] = [];
@@ -22,7 +24,7 @@ function occupy(queues: RequestQueues): () => void {
     write: (_operation, _options, done) =>
       void ends.push(() => done({ type: 'notApplied', reason: 'deadline' })),
   };
-  const by = { replica, connection: {}, heldBytes: 0, isOver: false };
+  const by = { replica, connection: {}, heldBytes: 0, isOver: false, attempt: run };
   for (let at = 0; at < PLACES; at += 1) queues.write(by, put('a'), { deadlineMs: 1 }, () => {});
   return () => ends.forEach((end) => end());
 }

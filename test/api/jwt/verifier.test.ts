@@ -99,6 +99,19 @@ test('a JWT of more than 32 levels is refused, wherever they are', async () => {
     });
 });
 
+test('a bug in judging a JWT refuses it, and the next one is checked', async () => {
+  const broken = {
+    token: 'web',
+    get subject(): string {
+      throw new RangeError('too deep');
+    },
+  };
+  const { judge, key } = trustedIssuer({ rules: [{ subject: SUBJECT, token: 'web' }, broken] });
+  const [other, own] = await Promise.all([judge(key.sign({ sub: 'other' })), judge(key.sign())]);
+  expect(other).toEqual({ type: 'refused', why: 'Synod has failed to judge it: "too deep"' });
+  expect(own.type).toBe('accepted');
+});
+
 test("SPIFFE's bundle signs the JWTs of its trust domain, which need no `iss`", async () => {
   const [domain, ca] = ['spiffe://shop.example', new SigningKey('ca')];
   const sub = `${domain}/web`;
