@@ -35,7 +35,9 @@ export class Item extends Keyed {
   }
 
   get bytes(): Uint8Array {
-    return this.#bytes ?? bytesOf(this.text);
+    if (this.#bytes === undefined) return bytesOf(this.text);
+    // The readers of a mirror share its frozen items, and bytes cannot be frozen.
+    return Object.isFrozen(this) ? this.#bytes.slice() : this.#bytes;
   }
 
   /**

@@ -274,7 +274,7 @@ export class JsonStore<Input = unknown, Output = Input> {
     check('mirror: the prefix', prefix, TEXT);
     checkOptions('mirror', options, { keepLastValid: FLAG, onInvalid: FUNCTION, ...MIRROR });
     const source = { prefix, decode: (item: Item) => decode(this.#schema, item), ...this.#scope };
-    const keepLastValid = String(options.keepLastValid) === 'true';
+    const keepLastValid = String(options.keepLastValid) !== 'false';
     const effect = keepLastValid ? 'stays at its last valid state' : 'leaves out a key';
     const { onInvalid = (error) => warn(effect, error) } = options;
     return Mirror.open(source, { ...options, keepLastValid, onInvalid });

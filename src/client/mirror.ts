@@ -13,6 +13,7 @@ import type { KeySpace } from './key-space.ts';
 import { MirrorFeed, type Snapshot } from './mirror-feed.ts';
 import { type Key, Keyed, keyField } from './names.ts';
 import { CALL } from './options.ts';
+import { readOnly } from './read-only.ts';
 import type { CallOptions, Requests } from './requests.ts';
 import type { Decoded, InvalidValue } from './schema.ts';
 import { idOf } from './watch.ts';
@@ -39,7 +40,7 @@ export interface MirrorOptions<Value = Item> extends CallOptions {
 export interface JsonMirrorOptions<Value> extends MirrorOptions<Value> {
   /**
    * While any value is invalid, the whole mirror stays at the last revision at which all were valid,
-   * and is not current. The first read throws `InvalidValue`. By default, such a key is left out.
+   * and is not current. The first read throws `InvalidValue`. With `false`, such a key is left out.
    */
   readonly keepLastValid?: boolean | undefined;
   /** Called for each invalid value. Defaults to `console.warn`. */
@@ -54,7 +55,10 @@ interface Source<Value> {
   readonly decode: (item: Item) => Decoded<Value> | Promise<Decoded<Value>>;
 }
 
-type Entry<Value> = Decoded<Value> & { readonly item: Item };
+type Entry<Value> = { readonly item: Item } & (
+  | { readonly read: () => Value; readonly error?: undefined }
+  | { readonly read?: undefined; readonly error: InvalidValue }
+);
 /** A key and its new item, or `undefined` if it was deleted. */
 type Write = readonly [Keyed, Item | undefined];
 
@@ -78,7 +82,7 @@ export class Mirror<Value = Item> implements Iterable<readonly [string, Value]>,
   readonly #invalid = new Map<string, InvalidValue>();
   /** The pending calls of `waitFor`, with their revisions. */
   readonly #waits = new Map<Cutoff, number>();
-  #sorted: readonly (readonly [string, Value])[] | undefined;
+  #sorted: readonly (readonly [string, () => Value])[] | undefined;
   #hasState = false;
   #isWhole = true;
   #size = 0;
@@ -145,7 +149,7 @@ export class Mirror<Value = Item> implements Iterable<readonly [string, Value]>,
   }
 
   /**
-   * Takes the whole key, including the prefix.
+   * Takes the whole key, including the prefix. The value is frozen, because all readers share it.
    *
    * @example
    * await using config = await store.mirror('config/');
@@ -155,7 +159,7 @@ export class Mirror<Value = Item> implements Iterable<readonly [string, Value]>,
     check('mirror.get: the key', key, KEY);
     const keyed = new Keyed(keyField(key));
     const { prefix } = this.#source;
-    if (keyed.key.startsWith(prefix)) return this.#entries.get(idOf(keyed))?.value;
+    if (keyed.key.startsWith(prefix)) return this.#entries.get(idOf(keyed))?.read?.();
     throw new TypeError(
       `"${keyed.key}" is outside the mirror of "${prefix}": did you mean "${prefix}${keyed.key}"?`,
     );
@@ -193,9 +197,9 @@ export class Mirror<Value = Item> implements Iterable<readonly [string, Value]>,
   /** Yields `[key, value]`, sorted by key. A loop sees one revision, even if it awaits. */
   [Symbol.iterator](): Iterator<readonly [string, Value]> {
     this.#sorted ??= [...this.#entries.values()]
-      .flatMap((one) => (one.error === undefined ? [[one.item.key, one.value] as const] : []))
+      .flatMap((one) => (one.error === undefined ? [[one.item.key, one.read] as const] : []))
       .toSorted(([a], [b]) => (a < b ? -1 : Number(a > b)));
-    return this.#sorted.values();
+    return valuesOf(this.#sorted);
   }
 
   /**
@@ -309,7 +313,7 @@ export class Mirror<Value = Item> implements Iterable<readonly [string, Value]>,
   ): Promise<void> {
     const entries: (Entry<Value> | undefined)[] = [];
     for (const [, item] of writes)
-      entries.push(item && { item, ...(await this.#source.decode(item)) });
+      entries.push(item && entryOf(item, await this.#source.decode(item)));
     if (this.#life.signal.aborted) return;
     for (const [at, [keyed]] of writes.entries()) this.#stage(keyed, entries[at]);
     const changes = this.#invalid.size === 0 ? this.#show(revision) : [];
@@ -345,7 +349,7 @@ export class Mirror<Value = Item> implements Iterable<readonly [string, Value]>,
     if (before !== undefined && before.error === undefined) this.#size -= 1;
     if (entry !== undefined && entry.error === undefined) this.#size += 1;
     this.#sorted = undefined;
-    return { key: keyed.key, value: entry?.value, prev: before?.value };
+    return { key: keyed.key, value: entry?.read?.(), prev: before?.read?.() };
   }
 
   #confirm(atMs: number): void {
@@ -366,6 +370,17 @@ export class Mirror<Value = Item> implements Iterable<readonly [string, Value]>,
     this.#reportedCurrent = isCurrent;
     notify(this.#options.onStatus, isCurrent, this.error);
   }
+}
+
+function entryOf<Value>(item: Item, decoded: Decoded<Value>): Entry<Value> {
+  if (decoded.error !== undefined) return { item, error: decoded.error };
+  return { item, read: readOnly(decoded.value) };
+}
+
+function* valuesOf<Value>(
+  readers: readonly (readonly [string, () => Value])[],
+): Generator<readonly [string, Value]> {
+  for (const [key, read] of readers) yield [key, read()];
 }
 
 function behind(detail: string, cause?: unknown): Unavailable {

@@ -438,7 +438,7 @@ export class Store {
     check('mirror: the prefix', prefix, TEXT);
     checkOptions('mirror', options, MIRROR);
     const source = { requests: this.#requests, space: this.#space, prefix };
-    return Mirror.open({ decode: (value) => ({ value }), ...source }, options);
+    return Mirror.open<Item>({ decode: frozen, ...source }, options);
   }
 
   /**
@@ -635,4 +635,9 @@ function wholeJsonOf(response: BufferedResponse): JsonObject {
     status: response.status,
     problem: json,
   });
+}
+
+function frozen(item: Item): { readonly value: Item } {
+  Object.freeze(item);
+  return { value: item };
 }

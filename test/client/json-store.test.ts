@@ -76,18 +76,21 @@ test('an invalid value throws where it is read, and ends no watch, list or write
   expect([seen, watch.revision]).toEqual([['a', 1], 2]);
 });
 
-test('a mirror reports an invalid value, leaves it out and goes on', async () => {
+test('with `keepLastValid: false`, a mirror reports an invalid value, and leaves it out', async () => {
   const { ports, store } = await start();
   await store.put('p/a', '{');
   await ports.put('b', { port: '1' });
   const invalid: string[] = [];
-  const mirror = await ports.mirror('', { onInvalid: ({ key }) => invalid.push(key) });
+  const mirror = await ports.mirror('', {
+    keepLastValid: false,
+    onInvalid: ({ key }) => invalid.push(key),
+  });
   await store.putJson('p/b', { port: false });
   await mirror.waitFor((await ports.put('a', { port: '2' })).revision);
   expect([[...mirror], mirror.size, invalid]).toEqual([[['a', { port: 2 }]], 1, ['a', 'b']]);
   const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined);
   onTestFinished(() => warn.mockRestore());
-  await ports.mirror('');
+  await ports.mirror('', { keepLastValid: false });
   expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('"b" is invalid: port: '));
 });
 
@@ -144,12 +147,11 @@ test.each<[string, (old: any) => unknown, string]>([
   );
 });
 
-test('with `keepLastValid`, a typo holds back its whole transaction, and says so', async () => {
+test('in a mirror, a typo holds back its whole transaction, and says so', async () => {
   const { ports, store } = await start();
   await ports.put('a', { port: '1' });
   const told: unknown[] = [];
   const mirror = await ports.mirror('', {
-    keepLastValid: true,
     onInvalid: ({ key }) => told.push(key),
     onStatus: (isCurrent, error) => told.push(error?.name ?? isCurrent),
     onChange: ({ changes }) => told.push(changes.length),
@@ -163,9 +165,59 @@ test('with `keepLastValid`, a typo holds back its whole transaction, and says so
   await eventually(() => !mirror.isCurrent);
   expect([mirror.values(), mirror.revision]).toEqual([[{ port: 1 }], 1]);
   await expect(mirror.waitFor(2, { timeoutMs: 1 })).rejects.toThrow(mirror.error?.message);
-  await expect(ports.mirror('', { keepLastValid: true })).rejects.toThrow(InvalidValue);
+  await expect(ports.mirror('')).rejects.toThrow(InvalidValue);
   await mirror.waitFor((await ports.put('a', { port: '2' })).revision);
   expect([mirror.size, told]).toEqual([2, ['a', 'InvalidValue', 2, true]]);
+});
+
+test('no reader can change a mirrored value, at any depth', async () => {
+  const { store } = await start();
+  const text = '{"hosts":["b","a"],"__proto__":{"on":true}}';
+  await store.put('k/a', text);
+  await store.put('k/deep', '['.repeat(50_000) + ']'.repeat(50_000));
+  const changed: object[] = [];
+  const mirror = await store.json<{ hosts: string[] }>().mirror('k/', {
+    onChange: ({ changes }) => changed.push(...changes.map(({ value }) => value?.hosts ?? [])),
+  });
+  expect(() => mirror.get('k/a')?.hosts.push('c')).toThrow(TypeError);
+  expect(() => Object.assign(mirror.values()[0] ?? {}, { hosts: [] })).toThrow(TypeError);
+  for (const pair of mirror) Object.assign(pair, ['other', 0]);
+  expect([mirror.keys(), JSON.stringify(mirror.get('k/a'))]).toEqual([['k/a', 'k/deep'], text]);
+  expect(mirror.get('k/a')).toBe(mirror.get('k/a'));
+  await mirror.waitFor((await store.put('k/b', text)).revision);
+  expect(changed.map((hosts) => Object.isFrozen(hosts))).toEqual([true]);
+});
+
+test("each reader gets its own dates, maps and bytes, and the program's objects stay free", async () => {
+  const { store } = await start();
+  const own = { tags: ['a'] };
+  const make = () => ({
+    own,
+    at: new Date(5),
+    url: new URL('http://a/'),
+    bytes: Buffer.from([1]),
+    byName: new Map([['a', new Set([1])]]),
+  });
+  await store.put('k', '1');
+  const mirror = await store.json(z.number().transform(make)).mirror('');
+  for (const { at, byName, bytes, url } of mirror.values()) {
+    at.setTime(6);
+    url.pathname = '/b';
+    bytes.fill(2);
+    byName.get('a')?.clear();
+  }
+  expect(mirror.get('k')).toEqual(make());
+  own.tags.push('b');
+  expect(mirror.get('k')?.own.tags).toEqual(['a']);
+});
+
+test('no reader can change the item or the bytes in a plain mirror', async () => {
+  const { store } = await start();
+  await store.put('k', Uint8Array.of(0xff));
+  const mirror = await store.mirror('');
+  mirror.get('k')?.bytes.fill(0);
+  expect(() => Object.assign(mirror.get('k') ?? {}, { text: 'other' })).toThrow(TypeError);
+  expect(mirror.get('k')?.bytes).toEqual(Uint8Array.of(0xff));
 });
 
 test('`set` checks its value, and keeps its order however long the schema takes', async () => {

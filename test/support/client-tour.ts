@@ -26,6 +26,7 @@ export async function tour(store: Client): Promise<unknown> {
   const events: unknown[] = [];
   const mirror = await numbers.mirror('tour/n/', {
     onChange: ({ changes }) => events.push(changes.map(({ value }) => value ?? 'none')),
+    keepLastValid: false,
     onInvalid: ({ name }) => events.push(name),
   });
   await numbers.transaction({
