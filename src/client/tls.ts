@@ -108,7 +108,8 @@ function httpFetch({ ca, cert, key }: TlsOptions, pooling: AgentOptions): OwnFet
   };
   const send: Transport = (url, { body, headers, method, signal }) =>
     new Promise((resolve, reject) => {
-      const request = requestTo(url, { method, headers });
+      // Unlike `fetch`, Node sends no `User-Agent`, and firewalls such as AWS WAF demand one.
+      const request = requestTo(url, { method, headers: { 'user-agent': 'synod', ...headers } });
       if (signal) markUntilConnected(request, signal);
       const abort = (): void => void request.destroy(new Error('the request was aborted'));
       if (signal?.aborted === true) abort();

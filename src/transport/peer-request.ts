@@ -8,6 +8,7 @@ import type { Buffer } from 'node:buffer';
 import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import { Client } from 'undici';
+import { USER_AGENT } from '../runtime/user-agent.ts';
 import type { PortTls } from '../certificates/port-tls.ts';
 import { serverCertificateTrouble } from '../certificates/tls-failures.ts';
 import { STREAM_TYPE } from './routes.ts';
@@ -57,7 +58,12 @@ export function postToPeer(url: URL, request: PeerRequest): () => void {
   for (const step of ['connect', 'secureConnect']) socket.once(step, () => onConnected?.(socket));
   socket.on('error', end);
   client.dispatch(
-    { method: 'POST', path: url.pathname, headers: { 'content-type': STREAM_TYPE }, body },
+    {
+      method: 'POST',
+      path: url.pathname,
+      headers: { 'content-type': STREAM_TYPE, ...USER_AGENT },
+      body,
+    },
     {
       // undici detects its newer handler interface by the presence of this method.
       onRequestStart: () => {},

@@ -6,6 +6,7 @@ import { get } from 'node:https';
 import type { IssuerSettings } from '../../config/jwt-settings.ts';
 import { fileText } from '../../config/text-encoding.ts';
 import { messageOf } from '../../runtime/errors.ts';
+import { USER_AGENT } from '../../runtime/user-agent.ts';
 import { parseKeys, type PublicKey } from './public-keys.ts';
 
 const MAX_KEYS_BYTES = 1_048_576;
@@ -40,7 +41,7 @@ async function requestOptionsOf(settings: IssuerSettings): Promise<RequestOption
   const { caFile, keysTokenFile } = settings;
   const ca = caFile && (await readSetting('caFile', caFile, checkedCa));
   const token = keysTokenFile && (await readSetting('keysTokenFile', keysTokenFile, checkedToken));
-  return { ca, headers: token === undefined ? {} : { authorization: `Bearer ${token}` } };
+  return { ca, headers: { ...USER_AGENT, ...(token && { authorization: `Bearer ${token}` }) } };
 }
 
 function checkedCa(text: string): string {

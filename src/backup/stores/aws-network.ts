@@ -2,6 +2,7 @@
 import type { LookupFunction } from 'node:net';
 import { Agent, type Dispatcher, EnvHttpProxyAgent, request } from 'undici';
 import { isLoopback } from '../../config/loopback.ts';
+import { USER_AGENT } from '../../runtime/user-agent.ts';
 import { StoreError } from './object-store.ts';
 
 export const SILENCE_MS = 30_000;
@@ -9,7 +10,9 @@ export const SILENCE_MS = 30_000;
 /** Sends one request. It never follows a redirect, which could send data to another server. */
 export type Send = (
   url: string,
-  options: Pick<Dispatcher.RequestOptions, 'body' | 'headers' | 'headersTimeout' | 'method'>,
+  options: Pick<Dispatcher.RequestOptions, 'body' | 'headersTimeout' | 'method'> & {
+    readonly headers: Readonly<Record<string, string>>;
+  },
 ) => Promise<Dispatcher.ResponseData>;
 
 interface Connection {
@@ -28,6 +31,7 @@ export function senderWith(connect: Connection): Send {
       headersTimeout: SILENCE_MS,
       bodyTimeout: SILENCE_MS,
       ...options,
+      headers: { ...USER_AGENT, ...options.headers },
     });
   };
 }

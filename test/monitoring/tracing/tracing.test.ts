@@ -108,6 +108,7 @@ test.each(['protobuf', 'json'])('closing exports what is queued, in %s', async (
   const [sent] = collector.exports;
   expect(sent?.request.headers['content-type']).toContain(encoding);
   expect(sent?.request.headers.authorization).toBe('Basic YQ==');
+  expect(sent?.request.headers['user-agent']).toContain('OTLP');
   expect(sent?.resource).toMatchObject({ 'service.name': 'config', zone: 'a,b' });
   expect(Object.keys(sent?.resource ?? {}).join()).not.toMatch(/host|process/);
 });

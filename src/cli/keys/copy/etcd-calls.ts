@@ -8,6 +8,7 @@ import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from 'node
 import { unescape } from 'node:querystring';
 import protobuf from 'protobufjs';
 import type { JsonObject } from '../../../client/json.ts';
+import { USER_AGENT } from '../../../runtime/user-agent.ts';
 import { destroySoon } from './http2-teardown.ts';
 import { connectionFailure, noResponse } from './source-failure.ts';
 import type { SourcePlace } from './source.ts';
@@ -138,6 +139,7 @@ export class EtcdCalls {
       ':path': path,
       'content-type': 'application/grpc',
       te: 'trailers',
+      ...USER_AGENT,
       ...(this.token !== undefined && { token: this.token }),
     });
     return new Promise((resolve, reject) => {
