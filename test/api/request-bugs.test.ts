@@ -1,5 +1,5 @@
 /** A bug in the code of one request fails that request. A broken invariant stays fatal. */
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { PLACES } from '../../src/api/admission/request-queues.ts';
 import { Caller } from '../../src/api/caller.ts';
 import { Call } from '../../src/etcd/call.ts';
@@ -13,11 +13,13 @@ const BUG = new RangeError('Maximum call stack size exceeded');
 
 /** Makes a method throw until the returned function is called. */
 function plantBug(owner: object, method: string): () => void {
-  const spy = vi.spyOn(owner as Record<string, () => void>, method).mockImplementation(() => {
+  const sound: unknown = Reflect.get(owner, method);
+  const mend = (): void => void Reflect.set(owner, method, sound);
+  Reflect.set(owner, method, () => {
     throw BUG;
   });
-  onTestFinished(() => spy.mockRestore());
-  return () => spy.mockRestore();
+  onTestFinished(mend);
+  return mend;
 }
 
 async function setUp() {
