@@ -101,7 +101,7 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
       tab.locator('.tokens-rule').last(),
     ];
     await first.locator('select').first().selectOption('write');
-    await first.locator('input').fill('<b>店/');
+    await first.getByRole('textbox').fill('<b>店/');
     await second.locator('select').first().selectOption('write');
     await second.locator('select').last().selectOption('cluster');
     await view.sees(/take a backup|下载包含所有键的备份/);
@@ -465,7 +465,7 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
   test('exports no folder that the token may read only in part', async () => {
     const store = storeOf(page(), ADMIN);
     for (const key of ['part/open/a', 'part/secret']) await store.put(key, 'x');
-    const token = await tokenFor('part', [{ allow: 'read', keys: 'part/open/' }]);
+    const token = await tokenFor('exporter', [{ allow: 'read', keys: 'part/open/' }]);
     const view = await openWith(token, 'keys?prefix=part/');
     await view.press('Export the folder');
     await view.sees('may read only a part of this folder');
