@@ -64,6 +64,7 @@ x-from-shell: &from-shell
   SYNOD_TIMING_LEASE_DRIFT_PER_MILLE:
   SYNOD_TIMING_REQUEST_MS:
   SYNOD_TIMING_STATE_FLUSH_MS:
+  SYNOD_TIMING_HISTORY_MS:
   SYNOD_TIMING_LOG_AGE_MS:
   SYNOD_TIMING_SNAPSHOT_IDLE_MS:
   SYNOD_TIMING_CLOSE_MS:
@@ -74,6 +75,7 @@ x-from-shell: &from-shell
   SYNOD_LIMITS_PENDING_BYTES:
   SYNOD_LIMITS_PEER_QUEUE_BYTES:
   SYNOD_LIMITS_STATE_CACHE_BYTES:
+  SYNOD_LIMITS_HISTORY_REVISIONS:
   SYNOD_LIMITS_HISTORY_BYTES:
   SYNOD_LIMITS_LOG_SLOTS:
   SYNOD_LIMITS_LOG_BYTES:
@@ -118,9 +120,6 @@ x-environment: &environment
   SYNOD_SECRET_FILE: /secret/secret
   # While this volume exists, replicas that miss their data found no empty cluster.
   SYNOD_FOUNDED_FILE: /founded/cluster.id
-  # A day of history, for "synod undo".
-  SYNOD_TIMING_HISTORY_MS: ${SYNOD_TIMING_HISTORY_MS:-86400000}
-  SYNOD_LIMITS_HISTORY_REVISIONS: ${SYNOD_LIMITS_HISTORY_REVISIONS:-1000000000}
   # For the command: docker compose exec replica-1 synod status
   SYNOD_ENDPOINTS: http://replica-1:7600,http://replica-2:7600,http://replica-3:7600
   # The client URLs must work on this machine, because clients may be redirected to them.

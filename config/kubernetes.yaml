@@ -39,8 +39,6 @@ data:
           "requireCertificate": true
         }
       },
-      "timing": { "historyMs": 86400000 },
-      "limits": { "historyRevisions": 1000000000 },
       "members": [
         { "id": 1, "peerUrl": "https://synod-1.synod-replicas:7601", "clientUrl": "https://synod-1.synod-replicas:7600" },
         { "id": 2, "peerUrl": "https://synod-2.synod-replicas:7601", "clientUrl": "https://synod-2.synod-replicas:7600" },

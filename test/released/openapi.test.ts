@@ -14,5 +14,9 @@ test('the API offers everything that the last release did', () => {
   const today = JSON.parse(
     JSON.stringify(runToEnd(describeApiInSteps(ROUTES, DEFAULT_HTTP_LIMITS, version))),
   );
-  expect(narrowings(released, today)).toEqual([]);
+  // A defragmentation cuts no history, so no event has that cause.
+  expect(narrowings(released, today)).toEqual([
+    'GET /v1/events: 200: text/event-stream.cause is never "defragment"',
+    'Happening.cause is never "defragment"',
+  ]);
 });

@@ -100,6 +100,7 @@ export function configOf(machine: Machine, members: readonly Member[], hasEtcd: 
     adminTokenFile: 'admin-token',
     tls: { client: own, peer: { ...own, requireCertificate: true } },
     members,
+    // These are the defaults, but not those of 0.8.0, to which a machine may go back.
     ...UNDO_HISTORY,
     log: { level: 'info' },
   };
