@@ -148,7 +148,7 @@ func send(method, path string, body []byte, fields headers, limit time.Duration,
 		if err != nil {
 			return err
 		}
-		// With require-leader, a replica that is cut off refuses requests and ends its streams.
+		// With require-leader, a replica that is cut off refuses requests instead of holding them.
 		// With progress, a watch gets a bookmark every second, so silence means a fault.
 		outgoing.Header.Set("Prefer", "require-leader, progress")
 		if isWrite {

@@ -73,7 +73,7 @@ def move_on(why, pause):
 
 def request(method, path, body=None, headers=None, limit=30, stream=False):
     """Tries one replica after another for `limit` seconds. Returns the body and the headers."""
-    # With `require-leader`, a replica that is cut off refuses requests and ends its streams.
+    # With `require-leader`, a replica that is cut off refuses requests instead of holding them.
     # With `progress`, a watch gets a bookmark every second, so silence means a fault.
     headers = {"Prefer": "require-leader, progress", **(headers or {})}
     if method != "GET":

@@ -7,6 +7,9 @@ import type { ReplicaApi } from '../host/api.ts';
 /** Counts checks rather than time, so that a process that was paused gets a chance to recover. */
 const FAILED_CHECKS = 3;
 
+/** How long a watch that was opened at an unready replica waits for it. */
+export const WATCH_HOLD_MS = 20_000;
+
 export class Outage {
   readonly #replica: Pick<ReplicaApi, 'status'>;
   #failedChecks = 0;
@@ -18,6 +21,14 @@ export class Outage {
   /** Call it once a second. */
   check(): void {
     this.#failedChecks = this.#replica.status().ready ? 0 : this.#failedChecks + 1;
+  }
+
+  /**
+   * From when an outage ends a watch that is opened now. One that finds the replica unready is
+   * probably a reconnect with nowhere else to go, so it waits before it is sent away again.
+   */
+  endsWatchFromMs(nowMs: number, holdMs = WATCH_HOLD_MS): number {
+    return this.#replica.status().ready ? nowMs : nowMs + holdMs;
   }
 
   /** Whether the replica is not ready, and has not been for two seconds or more. */

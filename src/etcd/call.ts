@@ -65,6 +65,8 @@ export class Call<Response = never> implements Requester {
   readonly caller: Caller;
   /** Whether the client requires a leader, which it signals with the `hasleader` metadata. */
   readonly needsLeader: boolean;
+  /** From when an outage ends a watch without `hasleader`. Clients resume no other such call. */
+  readonly endsInOutageFromMs: number;
   readonly #wire: Wire<Response>;
   readonly #untilMs: number;
   #onEnd: Set<() => void> | undefined;
@@ -80,7 +82,12 @@ export class Call<Response = never> implements Requester {
     this.caller = head.caller;
     this.needsLeader = head.needsLeader;
     this.#wire = wire;
-    this.#untilMs = port.clock.nowMs() + head.timeoutMs;
+    const nowMs = port.clock.nowMs();
+    this.#untilMs = nowMs + head.timeoutMs;
+    this.endsInOutageFromMs =
+      head.method === 'Watch' && !head.needsLeader
+        ? port.api.outage.endsWatchFromMs(nowMs)
+        : Infinity;
     port.inFlight.requests += 1;
   }
 

@@ -28,6 +28,7 @@ export interface PortOptions {
 export interface LongLivedCall {
   readonly method: MethodName;
   readonly needsLeader: boolean;
+  readonly endsInOutageFromMs: number;
   readonly isOverdue: boolean;
   hasLostAccess(): boolean;
   fail(failure: Failure): void;

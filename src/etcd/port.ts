@@ -141,6 +141,9 @@ export class EtcdPort {
     } else if (this.#port.api.outage.isOn && replica.leader() !== undefined) {
       this.#endLongLived(FAILURES.timedOut, (call) => call.needsLeader);
     }
+    // Not "no leader", after which Go's client would give up the watch instead of reopening it.
+    if (this.#port.api.outage.isOn)
+      this.#endLongLived(CANNOT_SERVE, (call) => call.endsInOutageFromMs <= nowMs);
     this.#gate.check();
     for (const look of this.#load.awaitingStart) look();
     this.#ticks += 1;

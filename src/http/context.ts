@@ -132,8 +132,8 @@ export class HttpContext implements ApiContext {
   readonly resumePoints: ResumePoints;
   /** Long polls and other waiting requests. They are all woken when the server closes. */
   readonly waits = new Set<{ readonly exchange: OpenExchange; end(): void; deny(): void }>();
-  /** The watches and waits with `Prefer: require-leader`. They end during an outage. */
-  readonly needingLeader = new Set<{ end(): void }>();
+  /** The watches and waits that an outage ends, each with the time from which it does. */
+  readonly needingLeader = new Map<{ end(): void }, number>();
   /** All streaming responses that are still open. */
   readonly streams = new Set<OpenExchange>();
   /** The `Keep-Alive` header: how long a connection stays open without a request. */
@@ -194,10 +194,12 @@ export class HttpContext implements ApiContext {
     return `${this.#bootNonce}-${this.#requests}`;
   }
 
-  /** Sends clients that can use another replica away during an outage. Call it once a second. */
+  /** Sends waiting clients away during an outage, to another replica. Call it once a second. */
   checkOutage(): void {
     this.outage.check();
-    if (this.outage.isOn) for (const one of this.needingLeader) one.end();
+    if (!this.outage.isOn) return;
+    const nowMs = this.clock.nowMs();
+    for (const [one, fromMs] of this.needingLeader) if (fromMs <= nowMs) one.end();
   }
 
   /** Disconnects streams and waiting requests whose callers have lost access. */

@@ -5,6 +5,7 @@
  */
 import { MAX_KEY_BYTES } from '../kv/key.ts';
 import { type ApiLimits, DEFAULT_API_LIMITS } from '../api/limits.ts';
+import { WATCH_HOLD_MS } from '../api/outage.ts';
 import { MAX_CHANGED_KEYS, MAX_DELETED_KEYS } from '../kv/apply-context.ts';
 import {
   MAX_RESULT_BYTES,
@@ -55,7 +56,7 @@ export interface HttpLimits extends ApiLimits {
    * two intervals is disconnected.
    */
   readonly watchHeartbeatMs: number;
-  /** How long a watch without `since` waits for the replica to become ready. */
+  /** How long a new watch waits for the replica to become ready. */
   readonly watchHoldMs: number;
   /** Maximum time that a long poll may wait for a key to change. */
   readonly waitMs: number;
@@ -118,7 +119,7 @@ export const DEFAULT_HTTP_LIMITS: HttpLimits = {
   listStreams: 64,
   eventReaders: 64,
   watchHeartbeatMs: 15_000,
-  watchHoldMs: 20_000,
+  watchHoldMs: WATCH_HOLD_MS,
   waitMs: 60_000,
   waitingReads: 2048,
   idleSocketMs: 15_000,

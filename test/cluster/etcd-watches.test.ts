@@ -12,15 +12,20 @@ import { eventually } from '../support/until.ts';
 const WATCH = { create_request: { key: btoa('k') } };
 const CREATED = { result: { created: true } };
 
-it('ends only the streams with `hasleader` when there is no leader', async () => {
+it('ends watches when there is no leader, and lets one without `hasleader` wait when it returns', async () => {
   const cluster = await startCluster({ etcd: true });
   const [left, ...others] = [cluster.replica(1), cluster.replica(2), cluster.replica(3)];
   const strict = await linesOf(left, '/watch', WATCH, { 'Grpc-Metadata-hasleader': 'true' });
-  const patient = await linesOf(left, '/watch', WATCH);
-  await eventually(() => strict.length + patient.length === 2, 'both watches');
+  const plain = await linesOf(left, '/watch', WATCH);
+  await eventually(() => strict.length + plain.length === 2, 'both watches');
   await Promise.all(others.map((other) => other.kill()));
   await eventually(() => strict.length === 2, 'the end of one');
   expect(strict[1]).toMatchObject({ error: { grpc_code: 14, message: 'etcdserver: no leader' } });
+  await eventually(() => plain.length === 2, 'the end of the other');
+  const message = expect.stringContaining('use another');
+  expect(plain[1]).toMatchObject({ error: { grpc_code: 14, message } });
+  const patient = await linesOf(left, '/watch', WATCH);
+  await eventually(() => patient.length === 1, 'the watch again');
   await cluster.start();
   await cluster.leader();
   await fetch(`${cluster.replica(2).clientUrl}/v1/kv/k`, { method: 'PUT', body: 'v' });

@@ -39,3 +39,21 @@ it('an EventSource survives a restart of all replicas, and misses nothing', asyn
   await eventually(() => keys.length === 2, 'its next event');
   expect([keys, source.readyState]).toEqual([['before', 'after'], source.OPEN]);
 });
+
+it('an EventSource learns that its replica has lost the quorum, waits, and misses nothing', async () => {
+  const cluster = await startCluster();
+  const [left, ...others] = [cluster.replica(1), cluster.replica(2), cluster.replica(3)];
+  const source = new EventSource(`${left.clientUrl}/v1/watch?prefix=`);
+  onTestFinished(() => source.close());
+  const seen: string[] = [];
+  for (const type of ['open', 'error', 'put']) source.addEventListener(type, () => seen.push(type));
+  await eventually(() => seen.length === 1, 'a watch');
+  await Promise.all(others.map((other) => other.kill()));
+  await eventually(() => seen.length === 2, 'its end');
+  expect(source.readyState).toBe(source.CONNECTING);
+  await eventually(() => seen.length === 3, 'the watch again');
+  await cluster.start();
+  await clientsOf(cluster)[1]?.put('after', '1');
+  await eventually(() => seen.includes('put'), 'an event');
+  expect(seen).toEqual(['open', 'error', 'open', 'put']);
+});

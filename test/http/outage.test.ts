@@ -4,40 +4,60 @@ import { until } from '../support/until.ts';
 import { startHttp } from './http-fixture.ts';
 import { call } from './raw-client.ts';
 
-test('an outage ends the watches and waits that require a leader, and no others', async () => {
-  const { port, replica, server } = await startHttp();
-  onTestFinished(() => server.close());
-  const watch = (Prefer: string) =>
-    fetch(`http://127.0.0.1:${port}/v1/watch?key=a`, { headers: { Prefer } });
-  const poll = (Prefer: string) =>
-    call(port, 'GET', '/v1/kv/a', { headers: { 'If-None-Match': '"1"', Prefer } });
-  const lock = () =>
-    call(port, 'POST', '/v1/locks/job', {
-      headers: { 'Content-Type': 'application/json', Prefer: 'require-leader' },
-      body: '{"ttl":"600s","wait":"60s"}',
-    });
-  await call(port, 'PUT', '/v1/kv/a', { body: 'one' });
-  await lock();
-  const leaving = {
-    watch: await watch('require-leader'),
-    poll: poll('wait=60, require-leader'),
-    lock: lock(),
-  };
-  const staying = { watch: await watch('other'), poll: poll('wait=60') };
-  await until(() => server.load().requests === 3);
+test.each(['other', 'require-leader'])(
+  'an outage ends watches, long polls and waits for locks with `Prefer: %s`',
+  async (Prefer) => {
+    const { port, replica, server, url } = await startHttp();
+    onTestFinished(() => server.close());
+    const lock = () =>
+      call(port, 'POST', '/v1/locks/job', {
+        headers: { 'Content-Type': 'application/json', Prefer },
+        body: '{"ttl":"600s","wait":"60s"}',
+      });
+    await call(port, 'PUT', '/v1/kv/a', { body: 'one' });
+    await lock();
+    const watch = await fetch(`${url}/v1/watch?key=a`, { headers: { Prefer } });
+    const headers = { 'If-None-Match': '"1"', Prefer: `wait=60, ${Prefer}` };
+    const waits = [call(port, 'GET', '/v1/kv/a', { headers }), lock()];
+    await until(() => server.load().requests === 2);
 
+    replica.ready = false;
+    expect(await watch.text()).not.toContain('event:');
+    expect(await Promise.all(waits)).toMatchObject([{ status: 503 }, { status: 409 }]);
+  },
+);
+
+test('a watch that is opened in an outage outlasts it, unless it requires a leader', async () => {
+  const { port, replica, server, url } = await startHttp();
+  onTestFinished(() => server.close());
+  const watch = (headers = {}) => fetch(`${url}/v1/watch?key=a&since=0`, { headers });
+  await call(port, 'PUT', '/v1/kv/b', { body: 'one' });
+  const earlier = await watch();
   replica.ready = false;
-  expect(await leaving.watch.text()).not.toContain('event:');
-  expect(await leaving.poll).toMatchObject({ status: 503 });
-  expect(await leaving.lock).toMatchObject({ status: 409 });
-  expect(await (await watch('require-leader')).json()).toMatchObject({ code: 'not_ready' });
+  await earlier.text();
+  const waiting = await watch();
+  const refused = await watch({ Prefer: 'require-leader' });
+  expect(await refused.json()).toMatchObject({ code: 'not_ready' });
+  // The next check for an outage ends this long poll.
+  const headers = { 'If-None-Match': '"1"', Prefer: 'wait=60' };
+  expect(await call(port, 'GET', '/v1/kv/b', { headers })).toMatchObject({ status: 503 });
 
   replica.ready = true;
-  expect((await watch('require-leader')).status).toBe(200);
   await call(port, 'PUT', '/v1/kv/a', { body: 'two' });
-  expect(await staying.poll).toMatchObject({ body: 'two' });
-  await server.close();
-  expect(await staying.watch.text()).toContain('"two"');
+  let text = '';
+  for await (const chunk of waiting.body ?? []) {
+    text += Buffer.from(chunk).toString();
+    if (text.includes('"two"')) break;
+  }
+  expect(text).toContain('"two"');
+});
+
+test('a watch that is opened in an outage ends if the outage goes on', async () => {
+  const { replica, server, url } = await startHttp({ watchHoldMs: 20 });
+  onTestFinished(() => server.close());
+  replica.ready = false;
+  const watch = await fetch(`${url}/v1/watch?key=a&since=0`);
+  expect([watch.status, await watch.text()]).toEqual([200, 'id: 0\n\n']);
 });
 
 test('a page of another origin may read that the replica is ready, and nothing else', async () => {

@@ -54,8 +54,8 @@ export const REQUEST_HEADERS = {
   Prefer: {
     description:
       '`redirect`: a follower responds with a 307 to the leader. `require-leader`: a replica that ' +
-      'has had no leader for a second refuses at once, and one that stays unready ends watches ' +
-      'and waits. `wait=30`: a conditional ' +
+      'has had no leader for a second refuses at once, and one that stays unready refuses new ' +
+      'watches. `wait=30`: a conditional ' +
       'GET waits up to 30 seconds for a change. `progress`: a watch sends a bookmark every second. ' +
       '`stay-queued`: a request that has waited for a lock ' +
       'gets a `ticket` with its 409, to keep its position. Unknown preferences are ignored.',

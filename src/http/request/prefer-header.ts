@@ -38,10 +38,10 @@ export function prefersLeader({ headers: { prefer } }: HttpExchange): boolean {
   return prefer !== undefined && REQUIRE_LEADER.test(prefer);
 }
 
-/** Refuses to wait for changes during an outage, if the client would rather go elsewhere. */
+/** Refuses to wait for changes during an outage, in which this replica may see none. */
 export function refusesToWait(exchange: HttpExchange): boolean {
   const { outage, replica } = exchange.context;
-  if (!prefersLeader(exchange) || !outage.isOn || replica.isRemoved()) return false;
+  if (!outage.isOn || replica.isRemoved()) return false;
   exchange.refuse(notDone(replica.leader() === undefined ? 'noLeader' : 'notReady'));
   return true;
 }

@@ -5,10 +5,11 @@ import type { Granted, NotDoneReason, ReadOptions } from '../../replica/outcomes
 import { denied } from '../access/refusals.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { notDone } from '../response/outcome.ts';
-import { prefersLeader } from './prefer-header.ts';
 
 export interface Wait<Found> {
   readonly waitMs: number;
+  /** Set if the request waits for the replica itself to become ready. */
+  readonly outlastsOutage?: true;
   /**
    * Subscribes to the awaited event, and returns a function that cancels the subscription. Calls
    * `found` at most once, possibly synchronously.
@@ -75,7 +76,7 @@ export function waitFor<Found>(exchange: HttpExchange, wait: Wait<Found>): void 
   const timer = setTimeout(ending.end, wait.waitMs);
   exchange.leaveOutOfTraffic();
   context.waits.add(ending);
-  if (prefersLeader(exchange)) context.needingLeader.add(ending);
+  if (wait.outlastsOutage !== true) context.needingLeader.set(ending, context.clock.nowMs());
   response.once('close', abandon);
   // Treat a half-close from a waiting client as a disconnect.
   socket.once('end', abandon);

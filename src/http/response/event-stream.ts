@@ -6,7 +6,7 @@
  */
 import type { HttpExchange } from '../exchange.ts';
 import { plusHint } from '../mistakes/plus-hint.ts';
-import { prefersLeader, prefersProgress } from '../request/prefer-header.ts';
+import { prefersProgress } from '../request/prefer-header.ts';
 import { NDJSON, UTF8_TYPES } from '../route-spec.ts';
 import type { StreamFormat } from './event-format.ts';
 
@@ -67,16 +67,19 @@ export class EventStream {
   start(): void {
     const { context, request, response } = this.#exchange;
     const { among, headers, format } = this.#options;
-    const { watchHeartbeatMs } = context.limits;
+    const { watchHeartbeatMs, watchHoldMs } = context.limits;
     if (response.destroyed) {
       // The client left before the stream began, so there will be no `close` event.
       this.#exchange.endStream();
       return this.#leave();
     }
     among.add(this);
-    if (among === context.watches) this.#countWatch();
     // The replica's own events are most useful during an outage, so only watches end then.
-    if (among === context.watches && prefersLeader(this.#exchange)) context.needingLeader.add(this);
+    if (among === context.watches) {
+      this.#countWatch();
+      const fromMs = context.outage.endsWatchFromMs(context.clock.nowMs(), watchHoldMs);
+      context.needingLeader.set(this, fromMs);
+    }
     response.once('close', () => this.#leave());
     const type = ['Content-Type', UTF8_TYPES[format]];
     const closing = context.isClosing ? [] : ['Connection', 'close'];

@@ -58,8 +58,8 @@ const WATCH = {
   description:
     'Sends every event exactly once and in order, as server-sent events or as lines of JSON. ' +
     'To continue at any replica, send the last `id` that you received; only the last event ' +
-    'of a revision has one. If the replica is not ready, the watch waits for it, unless you ' +
-    'set `timeout`, `Min-Revision`, `Max-Staleness` or `Prefer: require-leader`.',
+    'of a revision has one. The stream ends if the replica stays unready. A new watch waits ' +
+    'for such a replica for a while, unless you set `timeout`, `Min-Revision`, `Max-Staleness` or `Prefer: require-leader`.',
   access: 'readKeys',
   // Browsers never retry a watch after a 503, so skip load shedding. Watches have their own limit.
   isServedUnderOverload: true,
@@ -120,7 +120,7 @@ function serveWatch(exchange: HttpExchange): void {
 
 function openWatch(exchange: HttpExchange, watch: WatchRequest): void {
   const { context } = exchange;
-  if (redirectsToLeader(exchange) || refusesToWait(exchange)) return;
+  if (redirectsToLeader(exchange) || (prefersLeader(exchange) && refusesToWait(exchange))) return;
   const { waitsUntilReady, options, since, watched } = watch;
   exchange.caller.needsReadable(rangeOfWatched(watched));
   const readOptions = optionsAt(options, since);
@@ -191,6 +191,7 @@ function waitUntilReady(exchange: HttpExchange, watch: WatchRequest): void {
   const { format, options } = watch;
   waitFor<Granted | 'never'>(exchange, {
     waitMs: context.limits.watchHoldMs,
+    outlastsOutage: true,
     begin: (found) => readWhenReady(context.replica, [options], (grant) => found(grant ?? 'never')),
     done: (grant) => {
       if (grant === 'never') exchange.refuse(notDone('removed'));

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { connect, constants, type OutgoingHttpHeaders } from 'node:http2';
 import { type AddressInfo, connect as connectTcp, createServer, type Socket } from 'node:net';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { WATCH_HOLD_MS } from '../../../src/api/outage.ts';
 import { CODE, FAILURES } from '../../../src/etcd/failures.ts';
 import { destroySoon } from '../../../src/cli/keys/copy/http2-teardown.ts';
 import { binaryCodecOf } from '../../../src/etcd/protocol/binary.ts';
@@ -223,6 +224,27 @@ describe.each(['Watch', 'LeaseKeepAlive'] as const)('a %s stream is opened again
         'starting',
       );
   });
+});
+
+test('a watch without `hasleader` is opened again in an outage, and a lock keeps waiting', async () => {
+  const port = await servePort();
+  await port.ask('Lock', { name: bytes('job') });
+  open(port, 'Lock').stream.end(binaryCodecOf('LockRequest').frame({ name: bytes('job') }));
+  const first = open(port, 'Watch');
+  first.stream.write(STREAMS.Watch);
+  await port.untilMetric('streams', 2);
+  port.isolate();
+  await eventually(() => {
+    port.outage.check();
+    return port.outage.isOn;
+  }, 'the outage');
+  expect(await reopenedAt(first)).toContain('use another');
+  const second = open(port, 'Watch');
+  second.stream.write(STREAMS.Watch);
+  await port.untilMetric('streams', 2);
+  port.time.ms += WATCH_HOLD_MS;
+  expect(await reopenedAt(second)).toContain('use another');
+  expect(await port.metric('streams')).toBe(1);
 });
 
 test('calls that come while the replica starts wait for it, and the health check does not', async () => {
