@@ -34,6 +34,7 @@ import { lockDatabase, isLockedError, LOCK } from './closed-database.ts';
 import { bytesAfter } from './scans.ts';
 import { checkTables } from './damage-check/damaged-tables.ts';
 import { DiskFiles } from './disk-files.ts';
+import { type DriveCache, openDriveCache } from './drive-cache.ts';
 import { FILES_FOLDER } from './files.ts';
 import { asWriteError, isMediaError, StorageError } from './storage-error.ts';
 
@@ -95,7 +96,17 @@ export async function openLevelDatabase(
   const { damageOf } = options;
   try {
     const isIntact = await refuseDamagedTables(path, options);
-    return new LevelDatabase(await openLevel(path, options), options, isIntact);
+    const level = await openLevel(path, options);
+    let cache: DriveCache | undefined;
+    try {
+      cache = await openDriveCache(path);
+      // Opening has moved the journal's records to an SSTable, and the replica will rely on them.
+      await cache?.flush();
+    } catch (error) {
+      await Promise.all([cache?.close(), level.close()]);
+      throw error;
+    }
+    return new LevelDatabase(level, options, isIntact, cache);
   } catch (error) {
     const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
     throw damaged(cause, damageOf) ?? openError(path, cause);
@@ -156,10 +167,17 @@ export class LevelDatabase implements Database {
   readonly #level: ByteLevel;
   readonly #underWay = new Set<Promise<unknown>>();
   readonly #damageOf: DamageOf | undefined;
+  readonly #cache: DriveCache | undefined;
   readonly isIntact: boolean;
   readonly files: DiskFiles;
 
-  constructor(level: ByteLevel, { damageOf }: LevelOptions = {}, isIntact = false) {
+  constructor(
+    level: ByteLevel,
+    { damageOf }: LevelOptions = {},
+    isIntact = false,
+    cache?: DriveCache,
+  ) {
+    this.#cache = cache;
     this.#level = level;
     this.#damageOf = damageOf;
     this.isIntact = isIntact;
@@ -167,7 +185,9 @@ export class LevelDatabase implements Database {
   }
 
   write(writes: Iterable<DatabaseWrite>, options: WriteOptions, done: WriteDone): void {
-    this.#own(this.#finishWrite(writeBatch(this.#level, writes, options), done));
+    const cache = options.sync ? this.#cache : undefined;
+    const written = writeBatch(this.#level, writes, options);
+    this.#own(this.#finishWrite(cache ? written.then(() => cache.flush()) : written, done));
   }
 
   defer(run: () => void): void {
@@ -198,6 +218,7 @@ export class LevelDatabase implements Database {
   async close(): Promise<void> {
     while (this.#underWay.size > 0) await Promise.allSettled(this.#underWay);
     this.files.close();
+    await this.#cache?.close();
     await this.#level.close();
   }
 
