@@ -34,8 +34,7 @@ import { maxConnectionsOf } from './config/connection-limit.ts';
 import { memoryWarningsAtStart } from './config/memory-warnings.ts';
 import { closePorts, exitInTime, killLater } from './process/forced-exit.ts';
 import type { Embedding } from './process/server-loader.ts';
-import type { Server } from './server/server.ts';
-import type { ServerOptions } from './server/parts.ts';
+import type { Server, ServerOptions } from './server/parts.ts';
 import { loadXxh64 } from './storage/xxh64.ts';
 import { ServiceStatus } from './process/service-status.ts';
 
@@ -217,9 +216,9 @@ async function openTracer(
   return new OtlpTracer({ settings, replicaId, version: versionOfThis(), warn });
 }
 
-type OpenServer = (options: ServerOptions) => Promise<Server>;
+type OpenServer = (options: ServerOptions, diskFull?: Error) => Promise<Server>;
 
-/** A replica that has rejoined the cluster or has diverged restarts within the same process. */
+/** A replica that has rejoined, has diverged or has run out of disk restarts within the process. */
 class RestartableServer {
   readonly #openServer: OpenServer;
   readonly #options: Omit<ServerOptions, 'restartServer'>;
@@ -250,13 +249,16 @@ class RestartableServer {
     await tracer?.close(Math.min(LAST_EXPORT_MS, config.timing.closeMs / 10));
   }
 
-  #open(): Promise<Server> {
-    return this.#openServer({ ...this.#options, restartServer: () => this.#restart() });
+  #open(diskFull?: Error): Promise<Server> {
+    const restartServer = (error?: Error): void => this.#restart(error);
+    return this.#openServer({ ...this.#options, restartServer }, diskFull);
   }
 
-  #restart(): void {
+  #restart(diskFull?: Error): void {
     if (this.#isClosing || this.#server === undefined) return;
-    const next = this.#server.then((server) => this.#closeInTime(server)).then(() => this.#open());
+    const next = this.#server
+      .then((server) => this.#closeInTime(server))
+      .then(() => this.#open(diskFull));
     this.#server = next;
     void next.catch(this.#onFailed);
   }

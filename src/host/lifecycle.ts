@@ -111,6 +111,12 @@ export class Lifecycle {
     this.oldDirectory.close();
   }
 
+  /** Like `close`, but also stops the current replica, without writing anything more. */
+  halt(): void {
+    this.close();
+    this.#run.end();
+  }
+
   /** Opens the log and state, and starts a replica. `genesis` is the founding membership. */
   begin(genesis: Membership): void {
     const { directory, onFatal, openStorage } = this.#options;

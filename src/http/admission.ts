@@ -10,6 +10,7 @@ import type { IncomingMessage } from 'node:http';
 import { naming, type Right } from '../api/access/rights.ts';
 import { anyRules, Caller } from '../api/caller.ts';
 import { type RequestTrace, traceOf, traceParentIn } from '../monitoring/tracing/request-trace.ts';
+import { hasCode } from '../notices/notice.ts';
 import { hostsOfBrowser } from '../transport/browser-requests.ts';
 import { bearerOf, type RequestHeaders, scanHeaders } from './request/headers.ts';
 import { GuardedExchange, isAudited } from './access/guarded-exchange.ts';
@@ -106,7 +107,7 @@ function exchangeOf(arrived: Arrived, caller: Caller, secret?: string): HttpExch
   caller.load.requests += 1;
   try {
     checkHost(arrived, caller, secret);
-    checkCaller(caller, routing);
+    checkCaller(arrived, caller);
     const headers = checkHead(context, request, routing.route);
     if (routing.route === undefined) throw routing.problem;
     const { route, target } = routing;
@@ -141,11 +142,14 @@ function isForAll({ route }: Routing): boolean {
   return route !== undefined && isPublic(route.spec.access);
 }
 
-function checkCaller(caller: Caller, routing: Routing): void {
+function checkCaller({ context, routing }: Arrived, caller: Caller): void {
   if (isForAll(routing)) return;
   const found = routing.route === undefined ? undefined : routing;
   const denial = caller.admit(rightFor(routing));
   if (denial === undefined) return;
+  // A full disk keeps the tokens from being read, and must still raise its alert (`serveMetrics`).
+  const isScrape = denial.type === 'tokensUnknown' && found?.route.spec.id === 'metrics';
+  if (isScrape && hasCode(context.replica.status().warningCodes, 'disk_full')) return;
   const problem = denied(denial);
   const names = found === undefined ? [] : namesInTarget(found.route.spec.access, found.target);
   caller.recordRefusal(names, problem.status);

@@ -30,6 +30,8 @@ export const CATALOGUE = {
 
   // Not ready: while it starts, or repairs its data.
   opening: 'opening the log and the state',
+  awaiting_disk_space:
+    'the disk is full, so the replica has stopped. Free some space or inodes on the disk of its data directory, and it goes on by itself',
   checking_state: 'checking the state on the disk',
   installing_snapshot: 'restarting from a downloaded snapshot',
   diverged: 'it has diverged from the cluster; setting its data aside',

@@ -19,6 +19,7 @@ const FOR_OPERATOR = [
   'awaiting_versions',
   'refused_until_added',
   'upgrade_waits',
+  'awaiting_disk_space',
   'conversion_needs_disk',
   'conversion_needs_memory',
 ] as const;

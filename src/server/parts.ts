@@ -40,6 +40,14 @@ import { ServerWarnings } from './warnings.ts';
 import { limitsFor } from '../transport/limits.ts';
 import type { ServiceStatus } from '../process/service-status.ts';
 
+export interface Server {
+  /**
+   * Transfers leadership, answers the requests in flight, writes the state to disk, and closes
+   * everything.
+   */
+  close(): Promise<void>;
+}
+
 export interface ServerOptions {
   readonly config: Config;
   readonly credentials: Credentials;
@@ -52,8 +60,11 @@ export interface ServerOptions {
   readonly version: string;
   /** The folder with the web UI's files. */
   readonly webUiFolder: string;
-  /** Closes the server and opens it again. Called when its replica has rejoined or has diverged. */
-  readonly restartServer: () => void;
+  /**
+   * Closes the server and opens it again. Called when its replica has rejoined or has diverged, or
+   * with the error of a write that found the disk full.
+   */
+  readonly restartServer: (diskFull?: Error) => void;
   /** Called on a bug or a disk failure. Nothing may be acknowledged after this. */
   readonly onFatal: (error: Error) => void;
 }
@@ -288,7 +299,7 @@ function buildHost(parts: Parts): Host {
       parts.events.observe(event);
       if ('role' in event) parts.warnings.logOpenPorts();
     },
-    restartServer,
+    restartServer: () => restartServer(),
     onCopy: onFatal,
     onFatal,
   });

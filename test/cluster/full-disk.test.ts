@@ -1,7 +1,7 @@
 /**
  * Disks of a few MiB under load. Above the hard watermark, the cluster refuses writes that need
  * space if a quorum needs a full disk. It accepts deletes, and recovers by itself. A replica whose
- * disk has no byte left ends, while the others continue. When there is space, it returns as a
+ * disk has no byte left waits, while the others continue. When there is space, it returns as a
  * voter.
  */
 import { randomBytes } from 'node:crypto';
@@ -165,29 +165,29 @@ describe.skipIf(mountMissing)('small disks', () => {
     await caughtUp(cluster);
   });
 
-  it('end only the replica that has no byte left, which returns as a voter', async () => {
+  it('stop only the replica that has no byte left, which returns as a voter', async () => {
     const { cluster, diskOf } = await startOnSmallDisks(LARGE);
     const leader = await cluster.leader();
     const [other] = await cluster.followers();
     if (other === undefined) throw new Error('no follower');
     await putAnswered(other, 'before');
     await diskOf(leader).fill(LIMIT_MS);
-    const ended = leader.child.ended;
+    const { child } = leader;
     let count = 0;
     await waitFor(
       async () => {
         if (await putAnswered(other, `load/${count}`)) count += 1;
-        return leader.isRunning() ? undefined : true;
+        return leader.wholeLog().includes('awaiting_disk_space') || undefined;
       },
-      { what: 'end of the replica with the full disk', limitMs: LIMIT_MS, everyMs: 0 },
+      { what: 'wait of the replica with the full disk', limitMs: LIMIT_MS, everyMs: 0 },
     );
-    expect(await ended).toBe(1);
     expect(leader.logTail()).toContain('the disk is full');
     await putAnswered(other, 'without');
     diskOf(leader).resize(LARGE);
-    leader.start();
     await cluster.ready();
     await caughtUp(cluster);
+    expect(child.isRunning()).toBe(true);
+    expect(leader.wholeLog()).not.toContain('suspect');
     const { members } = await statusOf(other);
     expect(members.map(({ role }) => role)).toEqual(['voter', 'voter', 'voter']);
     for (let at = 0; at < count; at += 1) {

@@ -28,6 +28,7 @@ const readyAt = (second: number) => ({ ready: second >= HOUR_S });
 test.for<[string, NoticeCode, Change, number]>([
   ['a first start', 'awaiting_members', () => ({}), 3],
   ['the first machine of a stopped old cluster', 'upgrade_waits', () => ({}), 3],
+  ['a full disk', 'awaiting_disk_space', () => ({}), 3],
   ['no room for a conversion', 'conversion_needs_disk', () => ({}), 3],
   ['a long conversion', 'converting', readyAt, HOUR_S],
   ['a boot without a majority', 'no_leader', () => voters(false, false), 10],

@@ -41,17 +41,25 @@ export class Prometheus {
    * Scrapes the replicas twice: as the job `synod` at the guide's interval, and as the job `default`
    * at that of Prometheus. The instances are named `1`, `2` and so on.
    */
-  static async start(folder: string, clientUrls: readonly string[]): Promise<Prometheus> {
+  static async start(
+    folder: string,
+    clientUrls: readonly string[],
+    token?: string,
+  ): Promise<Prometheus> {
     const targets = clientUrls.map((url, at) => ({
       targets: [new URL(url).host],
       labels: { instance: String(at + 1) },
     }));
+    const job = {
+      static_configs: targets,
+      ...(token && { authorization: { credentials: token } }),
+    };
     const config = {
       global: { evaluation_interval: '250ms' },
       rule_files: ['rules.yaml'],
       scrape_configs: [
-        { job_name: 'synod', scrape_interval: '250ms', static_configs: targets },
-        { job_name: 'default', scrape_interval: '1s', static_configs: targets },
+        { job_name: 'synod', scrape_interval: '250ms', ...job },
+        { job_name: 'default', scrape_interval: '1s', ...job },
       ],
     };
     writeFileSync(join(folder, 'rules.yaml'), shortened(readFileSync(RULES_FILE, 'utf8')));

@@ -2,6 +2,7 @@
 import { notice, reasonFields, warningFields } from '../../notices/notice.ts';
 import type { FastifyInstance } from 'fastify';
 import { mayReadAccess, mayReadCluster } from '../../kv/access/rules.ts';
+import type { Renaming } from '../../monitoring/metrics/metrics.ts';
 import { withRight } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { forReader } from '../openapi/pages.ts';
@@ -259,6 +260,15 @@ function respondToOptions(exchange: HttpExchange): void {
   exchange.respond(200, context.replica.revision, ['Allow', methods], '');
 }
 
+/** All that a scrape learns if its token cannot be checked because the disk is full. */
+const FOR_UNCHECKED_TOKENS: Readonly<Record<string, Renaming>> = {
+  synod_ready: { from: 'synod_ready' },
+  synod_warning: {
+    from: 'synod_warning',
+    labelsOf: ({ code }) => (code === 'disk_full' ? { code } : undefined),
+  },
+};
+
 function serveMetrics(exchange: HttpExchange): void {
   const { context } = exchange;
   expectNoInput(exchange);
@@ -271,7 +281,10 @@ function serveMetrics(exchange: HttpExchange): void {
     const headers = ['Content-Type', metrics.contentType];
     exchange.respond(200, replica.revision, headers, texts.join('\n'));
   };
-  Promise.all(shown.map((one) => one.text())).then(respond, (error: unknown) => {
+  const texts = exchange.caller.isStranger
+    ? [metrics.textOfRenamed(FOR_UNCHECKED_TOKENS)]
+    : shown.map((one) => one.text());
+  Promise.all(texts).then(respond, (error: unknown) => {
     context.logger?.error({ err: error }, 'the metrics could not be read');
     exchange.refuse(new Problem('internal', 'the metrics could not be read'));
   });

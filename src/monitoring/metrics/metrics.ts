@@ -83,7 +83,8 @@ export class MetricSet {
           value: sample.value,
         };
       });
-      aliases.push({ ...metric, name, help: `The same as ${from}.`, values });
+      const help = name === from ? metric.help : `The same as ${from}.`;
+      aliases.push({ ...metric, name, help, values });
     }
     // `aggregate` is prom-client's public way to build a registry from collected samples.
     return AggregatorRegistry.aggregate([aliases]).metrics();

@@ -1,6 +1,6 @@
 /**
- * Storage errors. None is ever retried: either the process exits with the message, or the replica
- * restarts without the damaged data (host/lifecycle.ts).
+ * Storage errors. None is ever retried: the process exits with the message, or the replica restarts
+ * without the damaged data (host/lifecycle.ts), or once there is room (server/waiting-server.ts).
  */
 import type { ReplicaId } from '../../paxos/ballot.ts';
 import type { Incarnation } from '../../paxos/membership.ts';
@@ -26,10 +26,13 @@ export class DiskFullError extends StorageError {
   override readonly name = 'DiskFullError';
 }
 
-/** LevelDB reports the cause only as the text of `strerror`. */
-export function isDiskFullError(error: unknown): boolean {
+/** As worded by LevelDB with glibc, musl or macOS, and by Node, which has no name for EDQUOT before 22. */
+const FULL_TEXT = /no space left on device|quota exceeded|EDQUOT|system error -122\b/i;
+
+/** Goes by the text, which is all that LevelDB reports, and which our own errors repeat. */
+export function isDiskFullError(error: unknown): error is Error {
   return (
-    error instanceof Error && /No space left on device|Disk quota exceeded/.test(error.message)
+    error instanceof DiskFullError || (error instanceof Error && FULL_TEXT.test(error.message))
   );
 }
 

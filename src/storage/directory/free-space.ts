@@ -18,6 +18,9 @@ export interface BlockCounts {
   readonly frsize?: number | undefined;
   readonly blocks: number;
   readonly bavail: number;
+  /** Inodes. Both are 0 on a file system that has no limit for them. */
+  readonly files: number;
+  readonly ffree: number;
 }
 
 export interface FreeSpaceSources {
@@ -28,6 +31,8 @@ export interface FreeSpaceSources {
 
 const DF_MS = 5_000;
 const BYTES_PER_KIB = 1024;
+/** Space without an inode is of no use, so no more than this counts for each free one. */
+const BYTES_PER_INODE = 16 * 1024 * 1024;
 /** Captures the total size in a line of `df` output. The device name may contain spaces. */
 const DF_SIZE = /\s(\d+)\s+\d+\s+-?\d+\s+(?:\d+%|-)\s/;
 
@@ -36,6 +41,8 @@ const countsSchema = z.object({
   frsize: z.number().optional(),
   blocks: z.number(),
   bavail: z.number(),
+  files: z.number(),
+  ffree: z.number(),
 });
 
 const SYSTEM: FreeSpaceSources = {
@@ -53,7 +60,8 @@ export function freeSpaceOf(path: string, sources = SYSTEM): () => Promise<numbe
   return async () => {
     const counts = await sources.countBlocks(path);
     blockBytes ??= counts.frsize ?? (await blockBytesByDf(path, counts, sources));
-    return Math.floor(counts.bavail * blockBytes);
+    const inodes = counts.files > 0 ? counts.ffree : Infinity;
+    return Math.min(Math.floor(counts.bavail * blockBytes), inodes * BYTES_PER_INODE);
   };
 }
 

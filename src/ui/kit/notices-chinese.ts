@@ -21,6 +21,8 @@ export const CHINESE: Readonly<Record<NoticeCode, string>> = {
 
   // Not ready: while it starts, or repairs its data.
   opening: '正在打开日志和状态数据',
+  awaiting_disk_space:
+    '磁盘已满，副本已停止工作。请在数据目录所在的磁盘上释放空间或 inode，之后它会自行恢复',
   checking_state: '正在校验磁盘上的状态数据',
   installing_snapshot: '正在从已下载的快照重启',
   diverged: '数据与集群不一致，正在隔离本地数据',

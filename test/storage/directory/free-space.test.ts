@@ -9,7 +9,7 @@ import { expect, test } from 'vitest';
 import { type BlockCounts, freeSpaceOf } from '../../../src/storage/directory/free-space.ts';
 
 /** A bind mount of Docker Desktop: 460 GiB, of which 100 GiB are free. */
-const VIRTIOFS = { bsize: 1_048_576, blocks: 120_586_240, bavail: 26_214_400 };
+const VIRTIOFS = { bsize: 1_048_576, blocks: 120_586_240, bavail: 26_214_400, files: 0, ffree: 0 };
 const FREE = 100 * 1024 ** 3;
 const HEAD = 'Filesystem     1024-blocks      Used Available Capacity Mounted on\n';
 
@@ -32,6 +32,15 @@ test('does not ask df if Node reports the block size', async () => {
 });
 
 test.each([
+  [0, 0],
+  [4, 64 * 1024 ** 2],
+  [1_000_000, FREE],
+])('%i free inodes leave %i bytes', async (ffree, bytes) => {
+  const counts = { ...VIRTIOFS, frsize: 4096, files: 2_000_000, ffree };
+  expect(await space(counts, '').free()).toBe(bytes);
+});
+
+test.each([
   ['virtiofs', `${HEAD}run/host_mark       482344960 377487360 104857600      79% /data\n`],
   ['a name with spaces', `${HEAD}//nas/My Share 2 482344960 377487360 104857600 79% /data\n`],
   ['a long name', `${HEAD}nas.example.com:/export\n   482344960 377487360 104857600 79% /data\n`],
@@ -47,7 +56,10 @@ test('falls back to f_bsize without df, or if df does not know the size', async 
   expect(await none.free()).toBe(FREE);
   const silent = space({ ...VIRTIOFS, bsize: 4096 }, `${HEAD}fuse - - - - /data\n`);
   expect(await silent.free()).toBe(FREE);
-  const empty = space({ bsize: 4096, blocks: 0, bavail: 0 }, `${HEAD}fuse 0 0 0 - /data\n`);
+  const empty = space(
+    { ...VIRTIOFS, bsize: 4096, blocks: 0, bavail: 0 },
+    `${HEAD}fuse 0 0 0 - /data\n`,
+  );
   expect(await empty.free()).toBe(0);
 });
 

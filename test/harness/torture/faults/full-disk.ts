@@ -1,5 +1,5 @@
 /**
- * Full disks, or nearly full ones. A replica that cannot write must end, and come back when
+ * Full disks, or nearly full ones. A replica that cannot write must wait, and come back when
  * there is room. The others must continue. If no disk can be mounted here, writes fail as if the
  * disk were full.
  */
