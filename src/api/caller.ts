@@ -388,11 +388,22 @@ export class Caller {
   #audited(names: readonly string[], result: AuditedResult): AuditedRequest {
     const { operation } = this.#origin;
     // Changing tokens requires a token even while access control is off.
-    const name = (this.token ?? this.sentToken ?? this.expiredToken)?.name;
+    const { createdRevision: tokenCreatedRevision, name } =
+      this.token ?? this.sentToken ?? this.expiredToken ?? {};
     const token = name === undefined ? undefined : auditedName(name);
     const { address: client, requestId, trace } = this;
     const subject = this.#token?.subject ?? this.#jwt?.judge().subject;
-    return { requestId, traceId: trace?.id, client, token, subject, operation, names, ...result };
+    return {
+      requestId,
+      traceId: trace?.id,
+      client,
+      token,
+      tokenCreatedRevision,
+      subject,
+      operation,
+      names,
+      ...result,
+    };
   }
 }
 

@@ -6,6 +6,10 @@ export interface Author {
   readonly name?: string;
   /** The subject of the JWT that stood for the token. */
   readonly subject?: string;
+  /** The revision that created the token or user. A later one of the same name has another. */
+  readonly createdRevision?: number;
+  /** Set if the token or user has been removed since. */
+  readonly removed?: true;
 }
 
 /** Each field is absent if the revision has none, or if the caller may not see it. */

@@ -17,6 +17,13 @@ export interface Authorship extends Remarks {
   readonly name?: string | undefined;
 }
 
+/** An authorship as it is read. The admin token has no record, and so neither field. */
+export interface KnownAuthorship extends Authorship {
+  /** The revision that created the token or user. A later one of the same name has another. */
+  readonly createdRevision?: number;
+  readonly isRemoved?: boolean;
+}
+
 const EXPIRY: Authorship = { isExpiry: true };
 
 interface Command {

@@ -395,6 +395,10 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
       `undo of revision ${revision}`,
       ...newest,
     ]);
+    await storeOf(page(), ADMIN).auth.tokenDelete(name);
+    await view.go(`keys?prefix=${name}/&history=1`);
+    await view.sees(look.language === 'en' ? 'Since removed; created in revision' : '现已删除');
+    expect(await view.faults()).toEqual([]);
   });
 
   test('shows only the changes of keys that the token may read', async () => {

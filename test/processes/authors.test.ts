@@ -54,13 +54,22 @@ test('both ports name their writers, also after a restart and in a snapshot', as
   await (await root.role('all').create()).grant({ permission: 'Readwrite', key: 'k' });
   await (await root.user('安').create('secret')).addRole('all');
   await user.put('k').value('v');
+  await root.user('安').delete();
+  await root.user('安').create('another');
   await putNoted(first, 'why');
   await admin.kv.put('k', 'v', { ttl: '100ms' });
   const expected = {
-    authors: [{ type: 'expiry' }, BY_ADMIN, BY_ADMIN, { type: 'user', name: '安' }],
+    authors: [
+      { type: 'expiry' },
+      BY_ADMIN,
+      BY_ADMIN,
+      { type: 'user', name: '安', createdRevision: expect.any(Number), removed: true },
+    ],
     notes: [null, null, 'why', null],
   };
   await eventually(async () => (await historyAt(first)).authors?.length === 4);
+  const createdRevision = (await historyAt(first)).authors?.[3]?.createdRevision;
+  expect(first.wholeLog()).toMatch(new RegExp(`安".*"tokenCreatedRevision":${createdRevision}\\b`));
   await eventually(async () => {
     await admin.kv.put('filler', 'v');
     const { members } = await admin.cluster.status();

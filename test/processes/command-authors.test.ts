@@ -11,7 +11,7 @@ import { until } from '../support/until.ts';
 import { SynodCommand } from './synod-command.ts';
 
 const ADMIN = randomBytes(32).toString('hex');
-const CI = { type: 'token', name: 'ci' };
+const CI = { type: 'token', name: 'ci', createdRevision: expect.any(Number) };
 const folder = mkdtempSync(path.join(tmpdir(), 'synod-authors-'));
 let cluster: ReplicaCluster;
 let store: Client;
@@ -47,6 +47,13 @@ async function apply(prefix: string, values: object, ...more: string[]): Promise
   const source = file('source.json', JSON.stringify(values));
   const printed = await synod.output('apply', source, '--prefix', prefix, '--json', ...more);
   return JSON.parse(printed.trimEnd().split('\n').at(-1) ?? '').revision;
+}
+
+function auditedCreations(token: string): readonly unknown[] {
+  const lines = cluster.replica(1).wholeLog().split('\n');
+  return lines
+    .filter((line) => line.includes(`"token":"${token}"`))
+    .map((line) => JSON.parse(line).tokenCreatedRevision);
 }
 
 async function notesOf(prefix: string): Promise<readonly (string | undefined)[]> {
@@ -165,4 +172,23 @@ test('the plan of thousands of revisions lists ten, and counts the rest by autho
     expect(stderr.match(/^Revision \d+ by token admin$/gm)).toHaveLength(10);
     expect(stderr).toMatch(/\n\.\.\. and 1,991 more, 1,990 by token admin, 1 by token ci\n$/);
   }
+});
+
+test('history and the audit log tell a removed token from a new one of its name', async () => {
+  const created: number[] = [];
+  for (const isLast of [false, true]) {
+    const rules = [{ allow: 'write', keys: 'twice' }] as const;
+    const { revision, token } = await store.auth.tokenAdd({ name: 'twice', rules });
+    created.push(revision);
+    const own = connect(cluster.replica(1).clientUrl, { token });
+    await own.put('twice', 'v');
+    await own.close();
+    if (!isLast) await store.auth.tokenDelete('twice');
+  }
+  const rows = (await synod.output('history', 'twice')).trimEnd().split('\n').slice(1);
+  expect(rows.map((row) => row.split('\t').at(-2))).toEqual([
+    'token twice',
+    `removed token twice of revision ${created[0]}`,
+  ]);
+  await expect.poll(() => auditedCreations('twice')).toEqual(created);
 });

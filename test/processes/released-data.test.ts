@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { connect } from '../../src/client/client.ts';
 import { READY_LIMIT_MS } from '../harness/processes/replica-cluster.ts';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
@@ -16,11 +17,17 @@ import {
 } from '../released/contents.ts';
 import { LAST_RELEASE, RELEASES } from '../released/releases.ts';
 import { replicasIn, start } from '../released/replicas.ts';
+import { shimMissing } from '../../src/dev/shim/build.ts';
+import { Shim } from '../../src/dev/shim/shim.ts';
+import { missing } from '../../src/runtime/assert.ts';
+import { canMount, SmallDisk } from '../harness/torture/small-disk.ts';
+import { eventually } from '../support/until.ts';
 import { layOutCluster } from '../support/cluster.ts';
 import { LauncherProcess, makeFolder, runProgram } from './launcher.ts';
 import { SynodCommand } from './synod-command.ts';
 import { NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
 
+const DISK_BYTES = 512 * 1024 * 1024;
 const METRICS = readFileSync(`test/released/${LAST_RELEASE.commit}/metrics.txt`, 'utf8')
   .trim()
   .split('\n');
@@ -42,6 +49,18 @@ async function finishUpgrade(release: string, url: string): Promise<void> {
   expect(await settledLevel(url, headers)).toBe(isLast ? LAST_RELEASE.level : NEWEST_LEVEL);
   if (!isLast) return;
   expect((await fetch(`${url}/v1/cluster/level`, { method: 'POST', headers })).status).toBe(200);
+}
+
+/** 0.8.0 stored only the name of an author. That is enough to tell it from a later token. */
+async function expectTokenToldApart(url: string): Promise<void> {
+  const admin = connect(url, { token: ADMIN_TOKEN });
+  onTestFinished(() => admin.close());
+  const author = async () => (await admin.kv.history('app/noted')).authors?.[0];
+  const before = await author();
+  expect(before).toEqual({ type: 'token', name: 'web', createdRevision: expect.any(Number) });
+  await admin.auth.tokenDelete('web');
+  await admin.auth.tokenAdd({ name: 'web', rules: [{ allow: 'read', keys: '' }] });
+  expect(await author()).toEqual({ ...before, removed: true });
 }
 
 /** Restores the backup of a release as a cluster of one. */
@@ -123,6 +142,7 @@ describe.each([
       await finishUpgrade(release, `${replicas[0]?.clientUrl}`);
       for (const replica of replicas)
         expect(await guardedContentsOf(release, replica)).toEqual(expected);
+      if (release === '587d6594') await expectTokenToldApart(`${replicas[0]?.clientUrl}`);
       for (const replica of replicas) {
         expect(await putAt(replica)).toBe(replica.id === 1 ? 201 : 200);
         expect(await metricsOf(replica)).toEqual(expect.arrayContaining(METRICS));
@@ -130,6 +150,38 @@ describe.each([
     },
   );
 });
+
+it.runIf(canMount() && (await shimMissing()) === undefined)(
+  'a conversion waits if something else fills the disk meanwhile, and loses nothing',
+  async () => {
+    const [release, folder] = ['73bd81f6', makeFolder()];
+    const disk = new SmallDisk(join(folder, 'replica-1'), DISK_BYTES);
+    const shim = new Shim(join(folder, 'shim'), disk.path);
+    onTestFinished(() => {
+      shim.close();
+      disk.remove();
+    });
+    unpack(`test/released/${release}/killed.tar.br`, folder);
+    const environment = { SYNOD_ADMIN_TOKEN: ADMIN_TOKEN };
+    const replicas = replicasIn(folder, { firstPort: 22_700, hasEtcd: true, environment });
+    const [first = missing('a replica')] = replicas;
+    first.environment = { ...environment, ...shim.environment() };
+    const copy = shim.add({ on: ['write'], path: 'segments', action: { type: 'hang' } });
+    for (const replica of replicas) {
+      onTestFinished(() => replica.kill());
+      replica.start();
+    }
+    await eventually(() => copy.applied() > 0, 'the copy');
+    await disk.fill(READY_LIMIT_MS);
+    copy.remove();
+    await eventually(() => /converting[^]*awaiting_disk_space/.test(first.wholeLog()), 'a wait');
+    const { child } = first;
+    disk.resize(DISK_BYTES);
+    await Promise.all(replicas.map((replica) => start(replica)));
+    expect(await guardedContentsOf(release, first)).toEqual(expectedOf(release));
+    expect(child.isRunning()).toBe(true);
+  },
+);
 
 describe.each(['ed42f289', '7c04b8f4', '9596f204', '587d6594'])(
   'the archive of release %s',

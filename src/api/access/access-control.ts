@@ -230,11 +230,12 @@ export class AccessControl {
     if (user === undefined) return undefined;
     const known = this.#ofUsers.get(user);
     if (known?.roles === roles) return known.token;
-    const { issuedRevision, password } = user;
+    const { createdRevision, issuedRevision, password } = user;
     const token = {
       name,
       hash: password?.hash ?? '',
       issuedRevision,
+      ...(createdRevision !== undefined && { createdRevision }),
       rules: rulesOfUser(user, roles),
       ...ratesOf(user),
     };

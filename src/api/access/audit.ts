@@ -13,6 +13,8 @@ export interface AuditEntry {
   readonly at: string;
   /** The name of the token; `null` if the request had no valid one. */
   readonly token: string | null;
+  /** The revision that created the token or user. A later one of the same name has another. */
+  readonly tokenCreatedRevision?: number;
   /** The subject of the caller's JWT, if its issuer has signed it. */
   readonly subject?: string;
   /** Why the caller's JWT was not accepted. */
@@ -45,6 +47,7 @@ export interface AuditedRequest {
   readonly client: string | undefined;
   /** The name of the caller's access token. */
   readonly token: string | undefined;
+  readonly tokenCreatedRevision?: number | undefined;
   readonly subject?: string | undefined;
   readonly jwtRefused?: string | undefined;
   readonly operation: string | undefined;
@@ -141,6 +144,7 @@ function withoutTime(entry: AuditEntry): Omit<AuditEntry, 'at'> {
 
 function entryOf(audited: AuditedRequest): AuditEntry {
   const { client, isReplayed, names, operation, requestId, revision, status, token } = audited;
+  const { tokenCreatedRevision } = audited;
   return {
     audit: true,
     at: new Date().toISOString(),
@@ -151,6 +155,7 @@ function entryOf(audited: AuditedRequest): AuditEntry {
     on: names,
     outcome: outcomeOf(status),
     status,
+    ...(tokenCreatedRevision === undefined ? {} : { tokenCreatedRevision }),
     ...(audited.subject === undefined ? {} : { subject: audited.subject }),
     ...(audited.jwtRefused === undefined ? {} : { jwtRefused: audited.jwtRefused }),
     ...(audited.traceId === undefined ? {} : { traceId: audited.traceId }),

@@ -4,8 +4,9 @@ import { printable } from '../../process/terminal-text.ts';
 
 const SHOWN_CHARACTERS = 80;
 
-export function authorText({ name, subject, type }: Author): string {
-  const words = [type, name, subject === undefined ? undefined : `(${subject})`];
+export function authorText({ createdRevision, name, removed, subject, type }: Author): string {
+  const who = removed ? ['removed', type, name, `of revision ${createdRevision}`] : [type, name];
+  const words = [...who, subject === undefined ? undefined : `(${subject})`];
   return printable(words.filter((word) => word !== undefined).join(' '));
 }
 

@@ -3,7 +3,7 @@ import type { Caller } from '../../api/caller.ts';
 import type { StoreReader } from '../../storage/state/state.ts';
 import { mayReadAccess, mayReadKey, mayReadRange, mayWriteKey } from '../../kv/access/rules.ts';
 import { USER_MARK } from '../../kv/access/users.ts';
-import type { Authorship } from '../../kv/authorship.ts';
+import type { KnownAuthorship } from '../../kv/authorship.ts';
 import type { Key } from '../../kv/key.ts';
 import type { AuthorJson } from './schemas.ts';
 
@@ -41,8 +41,8 @@ export function readCredits(
   });
 }
 
-function authorJson(authorship: Authorship, mayKnowName: boolean): AuthorJson | undefined {
-  const { isExpiry, name, subject } = authorship;
+function authorJson(authorship: KnownAuthorship, mayKnowName: boolean): AuthorJson | undefined {
+  const { createdRevision, isExpiry, isRemoved, name, subject } = authorship;
   if (isExpiry) return { type: 'expiry' };
   if (name === undefined || !mayKnowName) return undefined;
   const isUser = name.startsWith(USER_MARK);
@@ -50,6 +50,8 @@ function authorJson(authorship: Authorship, mayKnowName: boolean): AuthorJson | 
     type: isUser ? 'user' : 'token',
     name: textOf(isUser ? name.slice(USER_MARK.length) : name),
     subject: subject && textOf(subject),
+    createdRevision,
+    removed: isRemoved === true || undefined,
   };
 }
 

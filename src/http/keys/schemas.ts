@@ -98,6 +98,10 @@ export const authorSchema = z
     type: z.enum(['token', 'user', 'expiry']),
     name: z.string().optional().describe('the name of the token or user'),
     subject: z.string().optional().describe('the subject of the JWT that signed in as the token'),
+    createdRevision: revision
+      .optional()
+      .describe('the revision that created the token or user: a later one of its name has another'),
+    removed: z.literal(true).optional().describe('the token or user has been removed since'),
   })
   .describe(
     'Who made a revision. Names are shown to callers who may read `access`, or may write a key that the response lists for it.',

@@ -9,6 +9,7 @@
  */
 import type { View, Write } from '../apply-context.ts';
 import { ByteReader, type ByteSink, compareBytes, written } from '../bytes.ts';
+import type { Item } from '../item.ts';
 import type { Key } from '../key.ts';
 import { namesIn, ROLE_LIST, USER_LIST } from '../name-lists.ts';
 import type { Pausable } from '../pausable.ts';
@@ -58,7 +59,11 @@ export function roleKey(name: string): Key {
 
 export function userIn(store: Items, name: string): User | undefined {
   const item = store.item(userKey(name));
-  return item && decodeUser(item.value);
+  return item && userOf(item);
+}
+
+function userOf({ createRevision, value }: Item): User {
+  return { createdRevision: createRevision, ...decodeUser(value) };
 }
 
 function roleIn(store: Items, name: string): Role | undefined {
@@ -108,8 +113,8 @@ export function readUsers(store: Items): Users {
 
 export function* usersAfter(before: Users, writes: readonly Write[]): Pausable<Users> {
   return {
-    users: yield* changed(before.users, writes, USERS, decodeUser),
-    roles: yield* changed(before.roles, writes, ROLES, roleAfter),
+    users: yield* changed(before.users, writes, USERS, userOf),
+    roles: yield* changed(before.roles, writes, ROLES, ({ value }, role) => roleAfter(value, role)),
   };
 }
 
@@ -117,13 +122,13 @@ function* changed<Value>(
   before: SharedMap<Value>,
   writes: readonly Write[],
   prefix: Key,
-  decode: (bytes: Uint8Array, before: Value | undefined) => Value,
+  decode: (item: Item, before: Value | undefined) => Value,
 ): Pausable<SharedMap<Value>> {
   const entries: [string, Value | undefined][] = [];
   for (const { item, key } of writes) {
     if (!key.startsWith(prefix)) continue;
     const name = key.slice(prefix.length);
-    entries.push([name, item && decode(item.value, before.get(name))]);
+    entries.push([name, item && decode(item, before.get(name))]);
     yield item?.value.length ?? 0;
   }
   return before.with(entries);

@@ -30,6 +30,8 @@ export interface User extends Rates {
   readonly password?: Password | undefined;
   /** The revision in which the user was added or got this password. */
   readonly issuedRevision: number;
+  /** The revision in which the user was added. It is not part of the encoded record. */
+  readonly createdRevision?: number;
   /** The names of the user's roles, sorted. */
   readonly roles: readonly string[];
 }

@@ -2,7 +2,10 @@
  * Looks up who made revisions. That is stored once, with the first client key that a revision
  * changed, so it needs no memory, and a delete of a million keys does not repeat it.
  */
-import type { Authorship } from '../../kv/authorship.ts';
+import { tokenKey } from '../../kv/access/access-records.ts';
+import { userKey } from '../../kv/access/user-records.ts';
+import { USER_MARK } from '../../kv/access/users.ts';
+import type { Authorship, KnownAuthorship } from '../../kv/authorship.ts';
 import { isSystemKey } from '../../kv/system-records.ts';
 import type { Authors, AuthorsQuery } from '../state/state.ts';
 import { visitChanges } from './change-feed.ts';
@@ -29,7 +32,39 @@ export function* readAuthors(contents: Contents, query: AuthorsQuery): Task<Auth
       if (search.wanted < Infinity) yield NEXT_TURN;
     }
   }
-  return search.found;
+  return yield* identify(contents, search.found);
+}
+
+/**
+ * Only a name is stored with a revision. The record of the token or user has a history like any
+ * key, and its version at that revision says who had the name then.
+ */
+function* identify(
+  { history, index, reader }: Contents,
+  found: ReadonlyMap<number, Authorship>,
+): Task<Authors> {
+  const authors = new Map<number, KnownAuthorship>(found);
+  /** By name: the creation of the oldest holder so far, as the revisions go from new to old. */
+  const oldest = new Map<string, number>();
+  for (const [revision, authorship] of [...found].toReversed()) {
+    const { name } = authorship;
+    if (name === undefined) continue;
+    const isUser = name.startsWith(USER_MARK);
+    const newest = index.get(isUser ? userKey(name.slice(USER_MARK.length)) : tokenKey(name));
+    if (revision <= history.oldestRevision) authors.delete(revision);
+    if (newest === undefined || !authors.has(revision)) continue;
+    let createdRevision = oldest.get(name) ?? newest.createRevision;
+    if (createdRevision > revision) {
+      const [record] = yield* reader.versionsAt([newest], revision);
+      if (record === undefined) continue;
+      createdRevision = record.createRevision;
+      oldest.set(name, createdRevision);
+      yield NEXT_TURN;
+    }
+    const isRemoved = newest.isDeleted || createdRevision !== newest.createRevision;
+    authors.set(revision, { createdRevision, isRemoved, ...authorship });
+  }
+  return authors;
 }
 
 class AuthorSearch {

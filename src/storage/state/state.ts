@@ -7,7 +7,7 @@
  * and the slots after it are applied again. A read may call `done` before it returns.
  */
 import type { Write, Writes } from '../../kv/apply-context.ts';
-import type { Authorship } from '../../kv/authorship.ts';
+import type { Authorship, KnownAuthorship } from '../../kv/authorship.ts';
 import type { DeferredWrites } from '../../kv/deferred-writes.ts';
 import type { Item } from '../../kv/item.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
@@ -225,7 +225,7 @@ export interface AuthorsQuery {
 }
 
 /** By revision. */
-export type Authors = ReadonlyMap<number, Authorship>;
+export type Authors = ReadonlyMap<number, KnownAuthorship>;
 export type AuthorsDone = (error: Error | undefined, authors: Authors) => void;
 
 export interface KeysQuery extends KeyRange {

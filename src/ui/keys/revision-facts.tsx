@@ -7,11 +7,13 @@ import { type Excerpt, visibleText } from './excerpt.ts';
 const TEXT = texts(
   {
     by: { token: 'By the token', user: 'By the user', expiry: 'By expiry' },
+    removed: 'Since removed; created in revision',
     subject: 'JWT subject',
     note: 'Note',
   },
   {
     by: { token: '操作者：令牌', user: '操作者：用户', expiry: '到期自动删除' },
+    removed: '现已删除，创建时的修订号',
     subject: 'JWT 主体',
     note: '备注',
   },
@@ -23,6 +25,7 @@ export function Origin({ author, note }: Authorship): JSX.Element | null {
   return (
     <div class="fine keys-origin">
       {author && <Fact label={text.by[author.type]} value={author.name} />}
+      {author?.removed && <Fact label={text.removed} value={`${author.createdRevision}`} />}
       {author?.subject !== undefined && <Fact label={text.subject} value={author.subject} />}
       {note && <Fact label={text.note} value={note} />}
     </div>

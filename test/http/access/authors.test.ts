@@ -54,7 +54,7 @@ async function plannedBy(who: string, query: string) {
 
 const notesOf = async (key: string) => (await ask('team', 'GET', `/v1/history/${key}`)).json.notes;
 
-const DEPLOY = { type: 'token', name: 'deploy' };
+const DEPLOY = { type: 'token', name: 'deploy', createdRevision: 1 };
 
 describe('the author of a revision', () => {
   test('is named to those who may write the key or read access, for each key of it', async () => {
@@ -67,13 +67,35 @@ describe('the author of a revision', () => {
   test('is still named after its token is removed', async () => {
     await write(['a/1']);
     await revoke(http.replica, 'deploy');
-    expect(await creditsFor('team', 'a/1')).toEqual({ author: DEPLOY });
+    expect(await creditsFor('team', 'a/1')).toEqual({ author: { ...DEPLOY, removed: true } });
+  });
+
+  test('differs from later tokens of its name, but not from itself with other rules', async () => {
+    const rules = [{ allow: 'write', keys: '' }] as const;
+    const created = [DEPLOY.createdRevision];
+    for (let round = 0; round < 2; round += 1) {
+      await write(['a/1']);
+      await revoke(http.replica, 'deploy');
+      await addToken(http.replica, 'deploy', rules);
+      created.unshift(http.replica.revision);
+    }
+    await write(['a/1']);
+    await order(http.replica, { type: 'tokenChange', name: 'deploy', rules });
+    await write(['a/1']);
+    expect((await ask('team', 'GET', '/v1/history/a/1')).json.authors).toEqual([
+      { ...DEPLOY, createdRevision: created[0] },
+      { ...DEPLOY, createdRevision: created[0] },
+      { ...DEPLOY, createdRevision: created[1], removed: true },
+      { ...DEPLOY, removed: true },
+    ]);
   });
 
   test('is named for a delete', async () => {
     await write(['a/1', 'a/2']);
     await ask('team', 'DELETE', '/v1/kv?prefix=a/');
-    expect(await creditsFor('deploy', 'a/2')).toEqual({ author: { type: 'token', name: 'team' } });
+    expect(await creditsFor('deploy', 'a/2')).toEqual({
+      author: { type: 'token', name: 'team', createdRevision: 2 },
+    });
   });
 
   test('is an expiry for anybody', async () => {

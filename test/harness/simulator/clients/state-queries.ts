@@ -6,6 +6,7 @@ import type { KeyRange } from '../../../../src/kv/key-range.ts';
 import type { KeyHistoryEntry, State } from '../../../../src/storage/state/state.ts';
 import type { ChosenLog } from '../ghost/chosen-log.ts';
 import { check } from '../ghost/invariant.ts';
+import { creationOf, type ModelAccess } from '../ghost/model/access-model.ts';
 import type { Random } from '../random.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
 import type { VirtualTime } from '../time/virtual-time.ts';
@@ -117,11 +118,12 @@ export class StateQueries {
     const changes = log.changesAfter(after, upTo);
     const asked = log.madeIn(after, upTo).filter(({ revision }) => (revision + upTo) % 3 > 0);
     if (asked.every(({ author }) => author === undefined)) return;
+    const accessThen = log.resultOf(store.appliedUpTo)?.access ?? log.model.access.state;
     const hidden = changes[upTo % changes.length]?.key;
     const revisions = asked.map(({ revision }) => revision);
     store.authors({ revisions, mayRead: (key) => key !== hidden }, (error, authors) => {
       if (error !== undefined) return;
-      for (const { author, revision } of asked) {
+      for (const { author, revision, senderCreated } of asked) {
         const keys = changes.filter((change) => change.revision === revision).map(({ key }) => key);
         const isKept = keys.length > 0 && revision >= oldestRevision;
         const { by, note, operation } = (isKept ? author : undefined) ?? {};
@@ -134,6 +136,16 @@ export class StateQueries {
           actual === expected || (found === undefined && mayLack),
           'I15: the history names the author of a revision',
           `${actual} instead of ${expected} at revision ${revision}, ${where}`,
+        );
+        if (found?.name === undefined) continue;
+        const isGoneIn = (access: ModelAccess): boolean =>
+          senderCreated !== undefined && creationOf(access, found.name) !== senderCreated;
+        // The removal may have come while the query ran.
+        const isRight = found.isRemoved ? isGoneIn(log.model.access.state) : !isGoneIn(accessThen);
+        check(
+          found.createdRevision === senderCreated && isRight,
+          'I15: the history tells apart the authors of one name',
+          `${JSON.stringify(found)}, created at ${senderCreated}, at revision ${revision}, ${where}`,
         );
       }
     });

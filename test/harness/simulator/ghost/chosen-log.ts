@@ -23,7 +23,7 @@ import { extendedAnswered } from '../probes/extended-probes.ts';
 import type { Probes } from '../probes/probes.ts';
 import { quotaAnswered } from '../probes/quota-probes.ts';
 import { RELEASED_LEVEL, unknownIn } from '../replica/released-shapes.ts';
-import type { ModelAccess } from './model/access-model.ts';
+import { creationOf, type ModelAccess } from './model/access-model.ts';
 import { type ContentHash, EMPTY_HASH } from './model/content-hash.ts';
 import { violate } from './invariant.ts';
 import { IdempotencyModel } from './model/idempotency-model.ts';
@@ -35,6 +35,8 @@ export interface RevisionOfSlot {
   readonly writes: readonly ModelWrite[];
   /** From level 8: the command that made it. */
   readonly author?: ClientCommand | undefined;
+  /** The revision that created its sender. */
+  readonly senderCreated?: number | undefined;
 }
 
 export interface CommandOfSlot {
@@ -209,7 +211,8 @@ export class ChosenLog {
           this.#waiting += 1;
         commands.push({ command: decoded, answer, made });
         const author = (this.#level ?? this.#firstLevel()) >= 8 ? decoded : undefined;
-        if (made !== undefined) revisions.push({ revision: made, writes, author });
+        const senderCreated = creationOf(this.model.access.state, author?.by?.name);
+        if (made !== undefined) revisions.push({ revision: made, writes, author, senderCreated });
       }
     }
     if (commands.length > 1) this.#probes.reached('slotOfSeveralCommands');

@@ -17,6 +17,7 @@ interface ModelToken {
   readonly identity: symbol;
   readonly hash: string;
   /** `Infinity` if the token never expires. */
+  readonly created: number;
   readonly ttlMs: number;
   /** When each text stops working, by the revision in which it was issued. Oldest first. */
   readonly ends: ReadonlyMap<number | undefined, number>;
@@ -48,6 +49,12 @@ function grantOf({
 
 function textOf({ ends, hash, rates, rules, ttlMs }: ModelToken): string {
   return JSON.stringify([hash, rules, rates, ttlMs, [...ends]]);
+}
+
+/** The revision that created the token or user who has this sender's name, if any has. */
+export function creationOf({ tokens, users }: ModelAccess, name = ''): number | undefined {
+  return (name.startsWith('user:') ? users.get(name.slice('user:'.length)) : tokens.get(name))
+    ?.created;
 }
 
 export class AccessModel {
@@ -94,6 +101,7 @@ export class AccessModel {
       const issued = token?.hash === hash ? [...token.ends.keys()].at(-1) : next;
       const created = {
         identity: token?.identity ?? Symbol(name),
+        created: token?.created ?? next,
         hash,
         isDeclared,
         ...grantOf(operation),

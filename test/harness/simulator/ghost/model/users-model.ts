@@ -6,6 +6,7 @@ import type { Permission, UsersChange, UsersRefusal } from '../../../../../src/k
 
 interface ModelUser {
   readonly hash: string | undefined;
+  readonly created: number;
   readonly issued: number;
   readonly roles: ReadonlySet<string>;
 }
@@ -57,14 +58,24 @@ function changeUser(
   const own = new Set(user?.roles);
   if (change.type === 'userDelete') return void users.delete(change.user);
   if (!('role' in change)) {
-    return void users.set(change.user, { hash: change.password?.hash, issued: next, roles: own });
+    return void users.set(change.user, {
+      hash: change.password?.hash,
+      created: user?.created ?? next,
+      issued: next,
+      roles: own,
+    });
   }
   if (change.type === 'userRevoke') {
     if (!own.delete(change.role)) return 'roleNotGranted';
   } else if (change.role !== 'root' && !roles.has(change.role)) return 'roleAbsent';
   else if (own.has(change.role)) return 'same';
   else own.add(change.role);
-  return void users.set(change.user, { hash: user?.hash, issued: user?.issued ?? 0, roles: own });
+  return void users.set(change.user, {
+    hash: user?.hash,
+    created: user?.created ?? 0,
+    issued: user?.issued ?? 0,
+    roles: own,
+  });
 }
 
 function changeRole(
