@@ -99,7 +99,7 @@ async function start() {
       const note = (fields: Record<string, unknown>): void => void (status = fields['grpc-status']);
       stream.on('response', note).on('trailers', note).on('error', reject);
       stream.on('close', () => resolve(status)).end(Buffer.concat([prefix, message]));
-      if (mayWait) setTimeout(() => stream.close(8), WAIT_MS);
+      if (mayWait) setTimeout(() => destroySoon(stream), WAIT_MS);
     });
 
   const expectWell = async (): Promise<void> => {
