@@ -120,6 +120,8 @@ restore:
   to: ''
   # If the release has a cluster already: its id. All of that cluster's data is replaced.
   replaces: ''
+  # As `synod restore --old-rights`: brings back what was revoked after that moment.
+  oldRights: false
   # As `synod restore --short-revisions`: for clients in Lua, with a source from below level 8.
   shortRevisions: false
   # A Secret whose key `backup.key` decrypts the source.

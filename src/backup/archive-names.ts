@@ -46,7 +46,7 @@ export function nameOf(label: Label): string {
 export function pieceOf({ bytes, name }: StoredObject): Piece | undefined {
   const [, slot, first = slot, revision, run, digest, written, clusterMs, time = ''] =
     NAME.exec(name) ?? [];
-  const wallMs = Date.parse(time.replace(/(....)(..)(..T..)(..)/, '$1-$2-$3:$4:'));
+  const wallMs = parseCompactTime(time);
   if (Number.isNaN(wallMs)) return undefined;
   return {
     name,
@@ -60,6 +60,10 @@ export function pieceOf({ bytes, name }: StoredObject): Piece | undefined {
     writtenBytes: numberOf(written),
     clusterMs: numberOf(clusterMs),
   };
+}
+
+export function parseCompactTime(time: string): number {
+  return Date.parse(time.replace(/(....)(..)(..T..)(..)/, '$1-$2-$3:$4:'));
 }
 
 function numberOf(digits: string | undefined): number | undefined {

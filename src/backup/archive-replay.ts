@@ -7,6 +7,7 @@ import { assert } from '../runtime/assert.ts';
 import type { Level } from '../paxos/cluster-level.ts';
 import type { Slot } from '../paxos/command.ts';
 import { Replay } from '../recovery/replay.ts';
+import type { StateClock } from '../recovery/token-ageing.ts';
 import { commandsToApply, wallMsOf } from '../applier/applier.ts';
 import { fillState, flushState } from '../storage/directory/new-state.ts';
 import { flawsOf, repairState } from '../storage/directory/state-repair.ts';
@@ -25,6 +26,7 @@ import { ambiguous, type Goal } from './restore-goal.ts';
 export interface Replayed {
   /** When the restored revision was written, or the base backup's time if it had that revision. */
   readonly wallMs: number;
+  readonly clock: StateClock;
   /** Streams the state as a backup. */
   readonly open: () => ByteStream;
   /** What had to be repaired before the log could be applied. */
@@ -43,6 +45,8 @@ interface Job {
   readonly goal: Goal;
   readonly withDatabase: WithDatabase;
   readonly reporter: Reporter;
+  /** Makes the replay end wherever the log ends. Called if slots up to the goal's end are missing. */
+  readonly onObstacle?: (why: string) => void;
 }
 
 /** Replay keeps no key history, so that memory and disk use do not grow with the log's length. */
@@ -64,8 +68,13 @@ export async function withReplay<Result>(
         throw error;
       });
       await flushState(engine);
-      const state = { open: () => backupOf(engine, head, level), flaws: () => flawsOf(engine) };
-      return { result: await use({ wallMs, repairs: replay.repairs, ...state }) };
+      const { clusterId, epoch } = head;
+      const state = {
+        open: () => backupOf(engine, { clusterId, epoch }, level),
+        flaws: () => flawsOf(engine),
+      };
+      const clock = replay.clock ?? head.clock ?? base;
+      return { result: await use({ wallMs, clock, repairs: replay.repairs, ...state }) };
     });
     if (typeof outcome === 'object') return outcome.result;
     await job.archive.refuseIfPruned(base);
@@ -146,6 +155,11 @@ class LogReplay {
     } finally {
       meter.end();
     }
+    const { onObstacle } = this.#job;
+    if (onObstacle !== undefined) {
+      if (this.#engine.appliedUpTo < this.#goal.end.slot) onObstacle(await this.#obstacle());
+      return this.#wallMs;
+    }
     if (this.#differs)
       throw stoppedAt(
         this.#confirmed,
@@ -154,6 +168,10 @@ class LogReplay {
     if (!this.#hasArrived) throw stoppedAt(this.#moment, await this.#obstacle());
     for (const damage of this.#damaged.values()) this.#job.reporter.note(`Warning: ${damage}`);
     return this.#wallMs;
+  }
+
+  get clock(): StateClock | undefined {
+    return this.#replay.clock;
   }
 
   get #moment(): Omit<Position, 'slot'> {

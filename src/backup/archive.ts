@@ -8,7 +8,7 @@ import { z } from 'zod';
 import type { Slot } from '../paxos/command.ts';
 import { NewerFormatError, StorageError } from '../storage/database/storage-error.ts';
 import { inputStream } from '../recovery/input-stream.ts';
-import { decodeLogFile, type LogFile } from '../storage/log/log-file.ts';
+import { type DecodedLog, decodeLogFile, type LogFile } from '../storage/log/log-file.ts';
 import { parseJson } from '../storage/state/backup-file.ts';
 import { type ByteStream, type OpenedBackup, withBackup } from '../recovery/backup-streams.ts';
 import { type Label, nameOf, padded, type Piece, pieceOf, type Position } from './archive-names.ts';
@@ -181,12 +181,12 @@ export class Archive {
   readLogs(pieces: AsyncIterable<Piece>): AsyncIterable<readonly [Piece, Promise<LogFile>]> {
     return readAhead(
       pieces,
-      (piece) => this.#readLog(piece),
+      (piece) => this.readLog(piece),
       ({ bytes }) => bytes > LARGE_LOG_BYTES,
     );
   }
 
-  async #readLog(piece: Piece): Promise<LogFile & { readonly bytes: number }> {
+  async readLog(piece: Piece): Promise<DecodedLog & { readonly bytes: number }> {
     const content = Buffer.concat(await collect(this.#read(piece)));
     const file = { bytes: content.length, ...decodeLogFile(content) };
     const { clusterId, first, last } = file.head;

@@ -1,5 +1,5 @@
 /** Turns what a user names as a source (a backup, a folder of them, an archive) into one backup. */
-import { existsSync, statSync } from 'node:fs';
+import { existsSync, realpathSync, statSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Flaw } from '../kv/soundness/repair-draft.ts';
@@ -8,13 +8,16 @@ import { openScratch } from '../recovery/scratch-directory.ts';
 import { openLevelDatabase } from '../storage/database/level-database.ts';
 import { inputStream, isStandardInput, rawInput } from '../recovery/input-stream.ts';
 import { type ByteStream, withBackup } from '../recovery/backup-streams.ts';
+import type { StateClock } from '../recovery/token-ageing.ts';
 import { badManifest, MANIFEST, openArchive } from './archive-manifest.ts';
+import { pieceOf } from './archive-names.ts';
 import { type WithDatabase, withReplay } from './archive-replay.ts';
 import type { Archive } from './archive.ts';
 import { BackupError } from './backup-error.ts';
 import { decrypted, type Identity } from './encryption.ts';
 import { metered } from './reporter.ts';
 import { goalOf } from './restore-goal.ts';
+import { timeInName } from './single-backups.ts';
 import { type ChoiceOptions, chooseSource } from './source-choice.ts';
 import { isFolder, isInS3, openObject, openStore } from './stores/locations.ts';
 
@@ -28,6 +31,10 @@ export interface Source {
   readonly open: () => ByteStream;
   /** The wall-clock time of the backed-up state. Known only if the source is an archive. */
   readonly wallMs?: number;
+  /** Dates the state, in case the backup does not. */
+  readonly clock?: StateClock | undefined;
+  /** Where it is stored, for `historiesAround`. Absent for a pipe, which can be read only once. */
+  readonly folder?: string | undefined;
   /** Whether the backup is a local file, which is cheap to read twice. */
   readonly isFile?: boolean;
   /** What the replay of an archive has repaired. */
@@ -78,7 +85,10 @@ export async function withSource<Result>(
   if ('store' in found) {
     found.requireIdentity();
     const goal = await goalOf(found, target);
-    return withReplay({ archive: found, goal, reporter, withDatabase }, use);
+    const folder = absolute(found.store.locate('')).replace(/\/?$/, '/');
+    return withReplay({ archive: found, goal, reporter, withDatabase }, (replayed) =>
+      use({ folder, ...replayed }),
+    );
   }
   const { name } = found;
   if (target.timeMs !== undefined)
@@ -90,10 +100,9 @@ export async function withSource<Result>(
       if (revision !== target.revision)
         throw new BackupError('only-one-moment', `${name} has only revision ${revision}`);
     }
-    return use({ open, isFile });
+    return use({ open, isFile, ...placeOf(name) });
   };
-  const isFile =
-    !isStandardInput(name) && statSync(name, { throwIfNoEntry: false })?.isFile() === true;
+  const isFile = isLocalFile(name);
   if (isFile || (!rereads && target.revision === undefined)) return serve(found.read, isFile);
   return inScratch(async (file) => {
     await writeFile(
@@ -102,6 +111,29 @@ export async function withSource<Result>(
     );
     return serve(() => rawInput(file), true);
   });
+}
+
+function isLocalFile(name: string): boolean {
+  return !isStandardInput(name) && statSync(name, { throwIfNoEntry: false })?.isFile() === true;
+}
+
+function absolute(location: string): string {
+  return isInS3(location) ? location : realpathSync(location);
+}
+
+/** What the name of a single backup, or of an archive's base, says about it. */
+function placeOf(name: string): Pick<Source, 'clock' | 'folder'> {
+  const isFile = isLocalFile(name);
+  if (!isFile && !isInS3(name)) return {};
+  const whole = absolute(name);
+  const wallMs =
+    pieceOf({ name: whole, bytes: 0 })?.wallMs ??
+    timeInName(path.basename(whole)) ??
+    (isFile ? statSync(whole).mtimeMs : undefined);
+  return {
+    folder: whole.replace(/(?<=\/)([\da-f]{32}\/bases\/)?[^/]*$/, ''),
+    clock: wallMs === undefined ? undefined : { wallMs },
+  };
 }
 
 export const withDatabase: WithDatabase = (use) =>

@@ -6,6 +6,7 @@ import { StorageError } from '../storage/database/storage-error.ts';
 import { inputStream } from '../recovery/input-stream.ts';
 import type { BackupHead } from '../storage/state/backup-file.ts';
 import { type ByteStream, withBackup } from '../recovery/backup-streams.ts';
+import { parseCompactTime } from './archive-names.ts';
 import { EncryptionError } from './encryption-error.ts';
 import { decrypted, type Identity } from './encryption.ts';
 import { collect, type ObjectStore, StoreError } from './stores/object-store.ts';
@@ -14,6 +15,8 @@ export interface NumberedBackup {
   readonly name: string;
   /** 0 if the name has none. */
   readonly number: number;
+  /** The time in its name. */
+  readonly wallMs: number;
   /** Unknown if the name does not say it, and the file cannot be read. */
   readonly head: Pick<BackupHead, 'clusterId' | 'revision'> | undefined;
 }
@@ -21,11 +24,17 @@ export interface NumberedBackup {
 /** The suffix of a backup that is still being written, or was left by SIGKILL or a power cut. */
 export const PARTIAL = '.partial';
 const PREFIX = 'synod-';
-const NAME = /^synod-\d{8}T\d{6}Z(?:-n(\d+)-r(\d+)-([\da-f]{32}))?\.backup(?:\.age)?$/;
+const NAME = /^synod-(\d{8}T\d{6}Z)(?:-n(\d+)-r(\d+)-([\da-f]{32}))?\.backup(?:\.age)?$/;
 
 export function backupName(wallMs: number, number: number, head: BackupHead): string {
   const time = new Date(wallMs).toISOString().replaceAll(/[-:]|\.\d+/g, '');
   return `${PREFIX}${time}-n${number}-r${head.revision}-${head.clusterId}.backup`;
+}
+
+/** The time in the name of a backup in a folder, if it has such a name. */
+export function timeInName(name: string): number | undefined {
+  const [, time] = NAME.exec(name) ?? [];
+  return time === undefined ? undefined : parseCompactTime(time);
 }
 
 /** Lists the backups by their names alone, oldest first. `suffix` lists the partial ones instead. */
@@ -33,9 +42,9 @@ export async function listBackups(store: ObjectStore, suffix = ''): Promise<Numb
   const backups = (await collect(store.list(PREFIX))).flatMap(({ name }) => {
     const match = name.endsWith(suffix) && NAME.exec(name.slice(0, name.length - suffix.length));
     if (!match) return [];
-    const [, number = 0, revision, clusterId] = match;
+    const [, time = '', number = 0, revision, clusterId] = match;
     const head = clusterId === undefined ? undefined : { clusterId, revision: Number(revision) };
-    return { name, number: Number(number), head };
+    return { name, number: Number(number), wallMs: parseCompactTime(time), head };
   });
   return backups.toSorted((one, other) => one.number - other.number);
 }
@@ -46,9 +55,9 @@ export async function identifyBackups(
   identity?: Identity,
 ): Promise<readonly NumberedBackup[]> {
   const backups: NumberedBackup[] = [];
-  for (const { head, name, number } of await listBackups(store)) {
+  for (const { head, name, ...rest } of await listBackups(store)) {
     const read = () => withBackup(readBackupIn(store, name, identity), async (one) => one.head);
-    backups.push({ name, number, head: head ?? (await read().catch(unlessUnreadable)) });
+    backups.push({ name, ...rest, head: head ?? (await read().catch(unlessUnreadable)) });
   }
   return backups;
 }

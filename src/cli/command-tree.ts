@@ -124,6 +124,13 @@ export function withSourceOptions(
   return withIdentity(command.option('--to <when>', `${to}: a revision, 10m (ago), or ISO 8601`));
 }
 
+export function withRestoreOptions(command: StrictCommand): StrictCommand {
+  return withShortRevisions(withSourceOptions(command)).option(
+    '--old-rights',
+    'also bring back the tokens, passwords and rights that were revoked after that moment',
+  );
+}
+
 export function withShortRevisions(command: StrictCommand): StrictCommand {
   return command.option(
     '--short-revisions',

@@ -6,7 +6,7 @@ import { type StrictCommand, StrictOption } from '../process/command-line/strict
 import { refuseWindows, startServer } from '../process/server-loader.ts';
 import type { RestoreOptions } from './backup/restore.ts';
 import type { RestoreFlags } from './backup/source-options.ts';
-import { declare, withShortRevisions, withSourceOptions } from './command-tree.ts';
+import { declare, withRestoreOptions, withShortRevisions } from './command-tree.ts';
 import type { RecoveryOptions } from './recover/recover.ts';
 
 const MAX_REPLICAS = 9;
@@ -65,12 +65,12 @@ function addDev(program: StrictCommand, calledAs: CalledAs): void {
       'also serve etcd clients, at each client port plus 2; the cluster keeps these ports',
     )
     .addHelpText('after', DEV_SETTINGS);
-  withShortRevisions(withSourceOptions(dev)).action(
+  withRestoreOptions(dev).action(
     async (options: Omit<ClusterFlags, 'restore'> & RestoreFlags & { restore?: string }) => {
       refuseWindows();
-      const { identity, restore: source, shortRevisions, to, ...flags } = options;
-      if (source === undefined && (to ?? identity ?? shortRevisions) !== undefined)
-        dev.error('--to, --identity and --short-revisions require --restore');
+      const { identity, oldRights, restore: source, shortRevisions, to, ...flags } = options;
+      if (source === undefined && (to ?? identity ?? oldRights ?? shortRevisions) !== undefined)
+        dev.error('--to, --identity, --old-rights and --short-revisions require --restore');
       const restore: ClusterFlags['restore'] =
         source === undefined
           ? undefined
@@ -147,23 +147,18 @@ function addRestore(program: StrictCommand, { isInstalled }: CalledAs): void {
     .option('--file <backup>', 'another way to name the backup')
     .option('--config <file>', NEW_CONFIG)
     .addHelpText('after', SETTINGS_AND_STATUS);
-  withShortRevisions(withSourceOptions(restore)).action(
-    async (named: string | undefined, options: RestoreOptions) => {
-      refuseWindows();
-      const { config, file = named } = options;
-      if (
-        isInstalled &&
-        [file, config, ...restore.words.settings].every((one) => one === undefined)
-      )
-        restore.help();
-      if (named !== undefined && options.file !== undefined) {
-        restore.error(`name one backup, not ${named} and ${options.file}`);
-      }
-      await (
-        await import('./backup/restore.ts')
-      ).restore({ ...options, file }, restore.settingSources);
-    },
-  );
+  withRestoreOptions(restore).action(async (named: string | undefined, options: RestoreOptions) => {
+    refuseWindows();
+    const { config, file = named } = options;
+    if (isInstalled && [file, config, ...restore.words.settings].every((one) => one === undefined))
+      restore.help();
+    if (named !== undefined && options.file !== undefined) {
+      restore.error(`name one backup, not ${named} and ${options.file}`);
+    }
+    await (
+      await import('./backup/restore.ts')
+    ).restore({ ...options, file }, restore.settingSources);
+  });
 }
 
 function addRecover(program: StrictCommand): void {

@@ -1,14 +1,7 @@
 /** Declares `synod init` and `synod context`, with their options and help. */
 import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
 import type * as ContextCommands from './cluster/context.ts';
-import {
-  type Declaration,
-  declare,
-  runs,
-  runsAlone,
-  withShortRevisions,
-  withSourceOptions,
-} from './command-tree.ts';
+import { type Declaration, declare, runs, runsAlone, withRestoreOptions } from './command-tree.ts';
 import type { InitOptions } from './init/init.ts';
 
 export function addSetupCommands(program: StrictCommand): void {
@@ -42,7 +35,7 @@ export function addSetupCommands(program: StrictCommand): void {
       ]),
     )
     .option('--restore <source>', "give each machine's folder the data of a backup or archive");
-  runsAlone(withShortRevisions(withSourceOptions(init)), async (out) =>
+  runsAlone(withRestoreOptions(init), async (out) =>
     (await import('./init/init.ts')).init(init.words.args, init.opts<InitOptions>(), out),
   );
   addContextCommands(program);

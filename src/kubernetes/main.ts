@@ -75,6 +75,7 @@ async function preparePod(rendered: Release): Promise<void> {
     address,
     identity,
     shortRevisions: process.env['SHORT_REVISIONS'] === 'true',
+    oldRights: process.env['OLD_RIGHTS'] === 'true',
     servingFile: SERVING_FILE,
     say,
   });

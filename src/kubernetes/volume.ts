@@ -29,6 +29,7 @@ interface VolumeOptions {
   /** The file with the key of an encrypted backup. */
   readonly identity: string | undefined;
   readonly shortRevisions?: boolean;
+  readonly oldRights?: boolean;
   /** The file in which the kubelet keeps the pod's label `synod/serving`. */
   readonly servingFile: string;
   readonly say: (line: string) => void;
@@ -99,7 +100,7 @@ export class PodVolume {
   }: Pick<ClusterRecord, 'archive' | 'from' | 'to'>): Promise<
     Pick<ClusterRecord, 'cluster' | 'sourceCluster' | 'sourceRevision' | 'warning'>
   > {
-    const { address, identity, replicaId, root, say, shortRevisions } = this.#options;
+    const { address, identity, oldRights, replicaId, root, say, shortRevisions } = this.#options;
     const replica = { dataDir: join(root, 'staged'), replicaId, address };
     rmSync(replica.dataDir, { recursive: true, force: true });
     if (from === '')
@@ -108,7 +109,7 @@ export class PodVolume {
     const { restoreReplicas } = await import('../cli/backup/restore.ts');
     const made = await restoreReplicas(
       from,
-      { identity, shortRevisions, to: to || undefined },
+      { identity, oldRights, shortRevisions, to: to || undefined },
       replica,
     );
     say(`restored ${made.keys} keys of ${made.moment} from ${from}`);

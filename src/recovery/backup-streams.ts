@@ -89,7 +89,7 @@ export function checkWhileStoring(
 /** Makes a backup of an engine, as of its last flush. `level` is as for `lastLevelOf`. */
 export async function* backupOf(
   engine: Engine,
-  { clusterId, epoch }: Pick<BackupHead, 'clusterId' | 'epoch'>,
+  { clock, clusterId, epoch }: Omit<BackupHead, 'slot' | 'revision'>,
   level: Level,
 ): ByteStream {
   const view = engine.openView(undefined, 'items');
@@ -102,7 +102,7 @@ export async function* backupOf(
   try {
     const { revision, slot } = view;
     yield writer.head(
-      { clusterId, epoch: Math.max(epoch, view.epoch), slot, revision },
+      { clusterId, epoch: Math.max(epoch, view.epoch), slot, revision, clock },
       // A restore must still see whether an earlier version could read this data.
       Math.max(SHORT_REVISIONS - 1, lastLevelOf(engine, level)),
     );

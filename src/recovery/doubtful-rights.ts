@@ -12,11 +12,11 @@ import {
   tokenKey,
 } from '../kv/access/access-records.ts';
 import { accessSteps } from '../kv/access/apply-access.ts';
-import { ratesOf } from '../kv/access/rates.ts';
 import { decodeRole, decodeUser, roleKey, userKey } from '../kv/access/user-records.ts';
 import { ROOT } from '../kv/access/users.ts';
 import { decodeBatch } from '../kv/batch-codec.ts';
 import { decodeCommand } from '../kv/command-codec.ts';
+import type { Item } from '../kv/item.ts';
 import type { Key } from '../kv/key.ts';
 import { runToEnd } from '../kv/pausable.ts';
 import { isSwitchLost, turnAccessOn } from '../kv/soundness/access-check.ts';
@@ -28,6 +28,7 @@ import { guardedMarkOf } from '../storage/directory/directory-marks.ts';
 import { replaceItems } from '../storage/directory/new-state.ts';
 import { recordsOf } from '../storage/directory/state-repair.ts';
 import type { Engine } from '../storage/engine/engine.ts';
+import { narrowedRole, narrowedToken, narrowedUser } from './narrowed-grants.ts';
 import type { SalvagedState } from './salvaged-state.ts';
 import type { SurvivingDirectory } from './surviving-directory.ts';
 
@@ -38,12 +39,28 @@ export interface DoubtfulRights {
   readonly mayBeOn: boolean;
 }
 
-/** What each kind of record grants. A record is outdated if it grants more than the log does. */
-const GRANTS = [
-  ['token', tokenKey(''), grantsOfToken],
-  ['user', userKey(''), grantsOfUser],
-  ['role', roleKey(''), decodeRole],
-] as const;
+interface Grant {
+  readonly what: keyof typeof PREFIXES;
+  readonly key: Key;
+  readonly item: Item;
+  /** For the operator. */
+  readonly name: string;
+}
+
+const PREFIXES = { token: tokenKey(''), user: userKey(''), role: roleKey('') } as const;
+
+/** The tokens, then the users, then the roles. */
+export function* grantsIn(draft: RepairDraft): Iterable<Grant> {
+  for (const what of ['token', 'user', 'role'] as const) {
+    for (const [key, item] of draft.under(PREFIXES[what]))
+      yield { what, key, item, name: `the ${what} ${quoted(key.slice(PREFIXES[what].length))}` };
+  }
+}
+
+/** Without such a record, nothing suggests that the cluster has ever used access control. */
+export function lastSignOfAccess(records: Pick<Records, 'item'>): Item | undefined {
+  return records.item(ACCESS_KEY) ?? records.item(userKey(ROOT));
+}
 
 /** `engine` holds the items of `salvaged`, which is from `directory`. */
 export function doubtfulRights(
@@ -56,16 +73,12 @@ export function doubtfulRights(
   const logged = afterAccessChanges(found.stored, appliedCommands(directory, salvaged));
   const blindUpTo = reachesDamage(directory, salvaged) ? 0 : salvaged.loss.blindUpTo;
   const records = new Map<Key, string>();
-  for (const [what, prefix, grantsOf] of GRANTS) {
-    for (const [key, { revision, value }] of found.under(prefix)) {
-      const expected = logged.item(key)?.value;
-      if (revision >= blindUpTo && expected && isSubset(grantsOf(value), grantsOf(expected)))
-        continue;
-      records.set(key, `the ${what} ${quoted(key.slice(prefix.length))}`);
-    }
+  for (const grant of grantsIn(found)) {
+    const expected = logged.item(grant.key)?.value;
+    if (grant.item.revision < blindUpTo || !expected || grantsMore(grant, expected))
+      records.set(grant.key, grant.name);
   }
-  // Without either record, nothing suggests that the cluster has ever used access control.
-  const lastSign = found.item(ACCESS_KEY) ?? found.item(userKey(ROOT));
+  const lastSign = lastSignOfAccess(found);
   const mayBeOn =
     salvaged.loss.keys.has(ACCESS_KEY) ||
     isSwitchLost(found) ||
@@ -88,6 +101,16 @@ export function withdrawRights(
   }
   replaceItems(engine, engine.meta, draft.changes);
   return draft.flaws;
+}
+
+function grantsMore({ item: { revision, value }, what }: Grant, expected: Uint8Array): boolean {
+  const { lost } =
+    what === 'token'
+      ? narrowedToken(decodeToken(value), decodeToken(expected), revision)
+      : what === 'user'
+        ? narrowedUser(decodeUser(value), decodeUser(expected))
+        : narrowedRole(decodeRole(value), decodeRole(expected));
+  return lost.length > 0;
 }
 
 /** Applies the changes of access control again. That alters only records which had missed one. */
@@ -122,7 +145,7 @@ function* appliedCommands(
   }
 }
 
-function firstLogged({ installedUpTo, log }: SurvivingDirectory): Slot {
+export function firstLogged({ installedUpTo, log }: SurvivingDirectory): Slot {
   return Math.max(installedUpTo, log?.whole?.log.floor ?? Infinity) + 1;
 }
 
@@ -135,19 +158,4 @@ function reachesDamage(directory: SurvivingDirectory, { loss, meta }: SalvagedSt
   if (first > meta.appliedUpTo || log?.get(meta.appliedUpTo) === undefined) return false;
   if (isRestored && first === meta.base + 1) return true;
   return (log.get(first)?.command.timeMs ?? Infinity) < loss.blindFromMs;
-}
-
-function grantsOfToken(record: Uint8Array): readonly unknown[] {
-  const token = decodeToken(record);
-  return [token.hash, ratesOf(token), ...token.rules];
-}
-
-function grantsOfUser(record: Uint8Array): readonly unknown[] {
-  const user = decodeUser(record);
-  return [user.password, ratesOf(user), ...user.roles];
-}
-
-function isSubset(some: readonly unknown[], all: readonly unknown[]): boolean {
-  const known = new Set(all.map((one) => JSON.stringify(one)));
-  return some.every((one) => known.has(JSON.stringify(one)));
 }

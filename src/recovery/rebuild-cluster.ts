@@ -31,10 +31,11 @@ import {
 import type { Engine } from '../storage/engine/engine.ts';
 import { backupOf, type CheckedBackup, checkWhileStoring } from './backup-streams.ts';
 import { EMPTY_META, type StateIdentity } from '../storage/state/state-meta.ts';
-import { doubtfulRights, withdrawRights } from './doubtful-rights.ts';
+import { doubtfulRights, firstLogged, withdrawRights } from './doubtful-rights.ts';
 import { commandOf, type Plan } from './plan.ts';
-import { Replay } from './replay.ts';
+import { clockOf, Replay } from './replay.ts';
 import type { SurvivorsRead } from './survivors.ts';
+import { ageOf, ageTokens, type StateClock } from './token-ageing.ts';
 
 export interface RebuildOptions extends Omit<NewClusterOptions, 'epoch' | 'nowMs' | 'sourceLevel'> {
   /** Time of the recovery, in ISO 8601. */
@@ -101,8 +102,9 @@ export async function saveAsBackup(
       incarnation: '',
     });
     await flushState(engine);
+    const clock = { wallMs: Date.now(), clusterMs: engine.timeMs };
     const saved = await checkWhileStoring(
-      backupOf(engine, { clusterId, epoch: plan.highestEpoch }, firstLevelOf(read)),
+      backupOf(engine, { clusterId, epoch: plan.highestEpoch, clock }, firstLevelOf(read)),
       (bytes) =>
         streamDurableFile(file, bytes, {
           draft,
@@ -152,7 +154,20 @@ async function recoverState(
   await takeOver(read, plan, engine, replay);
   if (doubts !== undefined) repairs.push(withdrawRights(engine, doubts), refusalFlaws(refused));
   repairs.push(repairState(engine));
+  const clock = replay.clock ?? loggedClock(read);
+  if (clock !== undefined) repairs.push(ageTokens(engine, ageOf(engine.timeMs, clock, Date.now())));
   return { engine, repairs: repairs.flat() };
+}
+
+/** The leader's clocks at the last batch that the best state has applied, if a log still has it. */
+function loggedClock({ evidence, survivors }: SurvivorsRead): StateClock | undefined {
+  for (let slot = evidence.appliedUpTo; ; slot -= 1) {
+    const votes = survivors
+      .filter(({ directory }) => slot >= firstLogged(directory))
+      .flatMap(({ directory }) => directory.log?.whole?.log.get(slot) ?? []);
+    const clock = votes.map(({ command }) => clockOf(command)).find((one) => one !== undefined);
+    if (clock !== undefined || votes.length === 0) return clock;
+  }
 }
 
 function refusalFlaws(count: number): readonly Flaw[] {

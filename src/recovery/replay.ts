@@ -9,19 +9,27 @@ import { readQuotas } from '../kv/quotas/quota-records.ts';
 import { UnsoundStateError } from '../kv/soundness/unsound-state.ts';
 import type { Command, Slot } from '../paxos/command.ts';
 import type { Level } from '../paxos/cluster-level.ts';
-import { Applier } from '../applier/applier.ts';
+import { Applier, commandsToApply, wallMsOf } from '../applier/applier.ts';
 import { DEFAULT_REPLICA_LIMITS } from '../replica/limits.ts';
 import { flushIfDue } from '../storage/directory/new-state.ts';
 import type { State } from '../storage/state/state.ts';
 import { RepeatedWrites } from './repeated-writes.ts';
+import type { StateClock } from './token-ageing.ts';
 
 const { applyCommands, applyKeys, changedKeys, leases, idempotency, unflushedBytes } =
   DEFAULT_REPLICA_LIMITS;
+
+export function clockOf(command: Command): StateClock | undefined {
+  const wallMs = wallMsOf(command);
+  return wallMs > 0 ? { wallMs, clusterMs: command.timeMs } : undefined;
+}
 
 export class Replay {
   /** Called if a slot cannot be applied because the state is unsound. The slot gets one more try. */
   repair: () => void = () => undefined;
   onAnswer: (answer: CommandAnswer) => void = () => undefined;
+  /** The leader's clocks at the last batch that has them. */
+  clock: StateClock | undefined;
   readonly #store: State;
   readonly #firstLevel: Level;
   readonly #lastRevision: number | undefined;
@@ -49,6 +57,8 @@ export class Replay {
   /** Applies the next slot. Rejects if the state cannot be read or written. */
   async apply(slot: Slot, command: Command): Promise<void> {
     const fresh = this.#repeated?.without(command, this.#store.ballot) ?? command;
+    if (commandsToApply(fresh, this.#store.ballot).length > 0)
+      this.clock = clockOf(command) ?? this.clock;
     try {
       await this.#run(slot, fresh);
     } catch (error) {

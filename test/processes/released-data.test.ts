@@ -1,5 +1,5 @@
 /** Data directories and backups of the releases can still be opened, and are complete. */
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { connect } from '../../src/client/client.ts';
@@ -23,11 +23,13 @@ import { missing } from '../../src/runtime/assert.ts';
 import { canMount, SmallDisk } from '../harness/torture/small-disk.ts';
 import { eventually } from '../support/until.ts';
 import { layOutCluster } from '../support/cluster.ts';
+import { clockAheadFlag } from '../support/later-clock.ts';
 import { LauncherProcess, makeFolder, runProgram } from './launcher.ts';
 import { SynodCommand } from './synod-command.ts';
 import { NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
 
 const DISK_BYTES = 512 * 1024 * 1024;
+const MONTH_MS = 31 * 86_400_000;
 const METRICS = readFileSync(`test/released/${LAST_RELEASE.commit}/metrics.txt`, 'utf8')
   .trim()
   .split('\n');
@@ -63,7 +65,7 @@ async function expectTokenToldApart(url: string): Promise<void> {
   expect(await author()).toEqual({ ...before, removed: true });
 }
 
-/** Restores the backup of a release as a cluster of one. */
+/** Restores the backup of a release as a cluster of one, at least a month after it was taken. */
 async function restored(
   release: string,
   environment: Readonly<Record<string, string>> = {},
@@ -73,7 +75,9 @@ async function restored(
   const cluster = await layOutCluster({ directory, founders: 1, etcd: true });
   const config = join(directory, 'replica-1.json');
   const restore = ['dist/src/cli/main.js', 'restore', '--file', backup, '--config', config];
-  expect(await runProgram(process.execPath, restore)).toMatchObject({ status: 0 });
+  expect(await runProgram(process.execPath, [clockAheadFlag(MONTH_MS), ...restore])).toMatchObject({
+    status: 0,
+  });
   const replica = cluster.replica(1);
   replica.environment = environment;
   await start(replica);
@@ -197,6 +201,46 @@ describe.each(['ed42f289', '7c04b8f4', '9596f204', '587d6594'])(
     it('can be restored', async () => {
       const { replica } = await restored(release, environment, unpacked());
       expect(await guardedContentsOf(release, replica)).toEqual(expectedAfterRestore(release));
+    });
+
+    it('gives growing numbers in any order of restores, as do the backups in one folder', async () => {
+      const [folder, archive, single] = [makeFolder(), unpacked(), makeFolder()];
+      unpack(`test/released/${release}/closed.tar.br`, folder);
+      const urls = (await startReplicas(folder, environment)).map(({ clientUrl }) => clientUrl);
+      const tokenFile = join(folder, 'token');
+      writeFileSync(tokenFile, ADMIN_TOKEN, { mode: 0o600 });
+      const synod = new SynodCommand(urls, { SYNOD_TOKEN_FILE: tokenFile });
+      await finishUpgrade(release, `${urls[0]}`);
+      const follower = synod.start([
+        'backup',
+        '--follow',
+        archive,
+        '--every',
+        '1s',
+        '--retain',
+        '36500d',
+      ]);
+      await follower.printed('new base');
+      follower.signal('SIGTERM');
+      await follower.ended;
+      const old = join(single, 'synod-20200101T000000Z.backup');
+      copyFileSync(`test/released/${release}/release.backup`, old);
+      await synod.output('backup', single);
+      const bases = readdirSync(archive, { recursive: true, encoding: 'utf8' })
+        .filter((name) => name.includes('/bases/'))
+        .toSorted();
+      const [, early = ''] = /-r(\d+)/.exec(bases[0] ?? '') ?? [];
+      const newest = join(archive, bases.at(-1) ?? '');
+      const { configFile } = (await layOutCluster({ replicas: 1 })).replica(1).plan;
+      let last = 0;
+      for (const source of [[archive, '--to', early], [archive], [newest], [old], [single]]) {
+        const into = ['--config', configFile, '--data-dir', makeFolder()];
+        const said = await synod.output('restore', ...source, ...into);
+        const [, revision = ''] = /revisions start above (\d+)/.exec(said) ?? [];
+        expect(revision).toHaveLength(release === LAST_RELEASE.commit ? 14 : 15);
+        expect(Number(revision)).toBeGreaterThan(last);
+        last = Number(revision);
+      }
     });
 
     it('continues through the upgrade', async () => {

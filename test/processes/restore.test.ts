@@ -14,7 +14,7 @@ import { startCluster } from '../support/cluster.ts';
 
 /** It has tokens and etcd users. */
 const BACKUP = path.resolve('test/released/ed42f289/release.backup');
-const REVOKED = 'revoked since then are valid again';
+const REVOKED = 'revoked after the end of this archive, backup or log are valid again';
 const VOID = 'that were made after this data do not work';
 
 /** Sends the signal once a new data directory has its first files, or a new backup its content. */

@@ -70,7 +70,9 @@ export function expectedAfterRestore(release: string): object {
   const expected = expectedOf(release);
   const members = expected.members === undefined ? undefined : [[1, 0, 0]];
   const authors = expected.authors === undefined ? undefined : expect.anything();
-  return { ...expected, history: expect.anything(), members, authors };
+  // The restore is later than the 30 days that the saved token lasts.
+  const aged = 'expiry' in expected && { expiry: [401, 401] };
+  return { ...expected, history: expect.anything(), members, authors, ...aged };
 }
 
 /** Of the data of release 1af4307. */

@@ -73,6 +73,9 @@ spec:
             - { name: IDENTITY_FILE, value: /etc/synod/identity/backup.key }
             {{- end }}
           {{- if .Values.restore.from }}
+            {{- if .Values.restore.oldRights }}
+            - { name: OLD_RIGHTS, value: 'true' }
+            {{- end }}
             {{- if .Values.restore.shortRevisions }}
             - { name: SHORT_REVISIONS, value: 'true' }
             {{- end }}

@@ -5,15 +5,25 @@ import { UsageError } from '../../process/exit-status.ts';
 import { printable } from '../../process/terminal-text.ts';
 import type { NewCluster } from '../../storage/directory/new-cluster.ts';
 import { MAX_SHORT_REVISION } from '../../storage/directory/unused-numbers.ts';
+import type { RestoreFlags } from './source-options.ts';
 
 /** The instruction printed for the operator once the new cluster exists. */
 export const NEXT_STEP = 'start this replica, then add others with "synod members add"';
 
+const CHECK_ACCESS = 'Before clients connect, check "synod access" and "etcdctl user list"';
+
 const ACCESS_WARNING =
-  'tokens and etcd users are as they were in this data, so any that expired or were ' +
-  'revoked since then are valid again, as are old passwords and rights. ' +
-  'Before clients connect, check "synod access" and ' +
-  '"etcdctl user list", and repeat those changes, as with "synod access remove NAME" or "renew NAME"';
+  'tokens, passwords and rights that were revoked after the end of this archive, backup or log ' +
+  `are valid again. ${CHECK_ACCESS}`;
+
+const OLD_RIGHTS_WARNING =
+  'as --old-rights asks, tokens, passwords and rights that were revoked after the restored moment ' +
+  `are valid again. ${CHECK_ACCESS}`;
+
+const WITHDRAWN_WARNING =
+  'to give rights back, use the admin token, which a replica takes from adminTokenFile or ' +
+  'SYNOD_ADMIN_TOKEN; for etcdctl, it is --user admin:TOKEN. A restore with --old-rights ' +
+  'leaves out only what has expired';
 
 const NEWER_SECRETS_WARNING =
   'tokens, secrets and passwords that were made after this data do not work, which may include ' +
@@ -61,12 +71,15 @@ export function dataWarnings({
   hasCredentials,
   isClockBehind,
   isGuarded,
+  oldRights = false,
   repairs,
   revision,
-}: NewCluster): readonly string[] {
+  withdrawn,
+}: NewCluster & Pick<RestoreFlags, 'oldRights'>): readonly string[] {
   return [
-    ...repairWarnings(repairs),
-    ...(hasCredentials ? [ACCESS_WARNING] : []),
+    ...repairWarnings([...repairs, ...withdrawn]),
+    ...(withdrawn.length > 0 && !oldRights ? [WITHDRAWN_WARNING] : []),
+    ...(hasCredentials ? [oldRights ? OLD_RIGHTS_WARNING : ACCESS_WARNING] : []),
     ...(hasCredentials || isGuarded ? [NEWER_SECRETS_WARNING] : []),
     ...(revision > MAX_SHORT_REVISION ? [LUA_WARNING] : []),
     ...(isClockBehind ? [CLOCK_WARNING] : []),

@@ -3,7 +3,13 @@
  * configuration. A replica started on it is a new cluster of its own.
  */
 import { randomBytes } from 'node:crypto';
-import { withSource } from '../../backup/backup-source.ts';
+import {
+  type Source,
+  type SourceOptions,
+  withDatabase,
+  withSource,
+} from '../../backup/backup-source.ts';
+import { historiesAround, surroundingsOf } from '../../backup/surroundings.ts';
 import type { ConfigSources } from '../../config/setting-sources.ts';
 import { messageOf } from '../../runtime/errors.ts';
 import type { Restore } from '../../dev/local-cluster/restored-cluster.ts';
@@ -14,8 +20,8 @@ import {
   type NewReplica,
   refuseNonEmpty,
 } from '../../storage/directory/new-cluster.ts';
-import { restoreBackup } from '../../recovery/restore-backup.ts';
-import { checkBackup, type CheckedBackup } from '../../recovery/backup-streams.ts';
+import { restoreBackup, type RestoreOptions as Restoring } from '../../recovery/restore-backup.ts';
+import { checkBackup, type CheckedBackup, withBackup } from '../../recovery/backup-streams.ts';
 import { Output } from '../output.ts';
 import { backupFailure } from './failures.ts';
 import { dataWarnings, loadNewMember, NEXT_STEP, warningsOn } from './new-member.ts';
@@ -30,6 +36,7 @@ interface Restored extends NewCluster, CheckedBackup {
   /** The restored revision and, if it is known, its time. */
   readonly moment: string;
   readonly wallMs: number | undefined;
+  readonly oldRights: boolean | undefined;
 }
 
 const CLUSTER_ID_BYTES = 16;
@@ -79,6 +86,9 @@ export async function restoreReplicas(
           others,
           clusterId,
           shortRevisions: flags.shortRevisions,
+          oldRights: flags.oldRights,
+          clock: source.clock,
+          ...(await lookAround(source, options, flags)),
           open,
           ifInterrupted,
         });
@@ -86,6 +96,7 @@ export async function restoreReplicas(
         return {
           ...made,
           repairs,
+          oldRights: flags.oldRights,
           wallMs: source.wallMs,
           moment: revisionText(made.head.revision, source),
         };
@@ -101,4 +112,20 @@ export async function restoreReplicas(
       error,
     );
   }
+}
+
+async function lookAround(
+  { folder, open }: Source,
+  { identity, reporter }: SourceOptions,
+  { oldRights = false }: RestoreFlags,
+): Promise<Pick<Restoring, 'highestRevision' | 'later' | 'oldestLevel'>> {
+  if (folder === undefined) return {};
+  const head = await withBackup(open(), async (backup) => backup.head);
+  const histories = await historiesAround(folder, head, { identity, reporter, withDatabase });
+  const { readLaterRights, ...numbers } = await surroundingsOf(head, histories);
+  const later = oldRights ? [] : await readLaterRights();
+  for (const { doubt } of later) {
+    if (doubt !== undefined) reporter.note(`Warning: not all later changes can be read: ${doubt}`);
+  }
+  return { later, ...numbers };
 }

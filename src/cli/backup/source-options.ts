@@ -17,6 +17,7 @@ export interface SourceFlags {
 
 export interface RestoreFlags extends SourceFlags {
   readonly shortRevisions?: boolean | undefined;
+  readonly oldRights?: boolean | undefined;
 }
 
 export async function sourceOptions(

@@ -47,8 +47,8 @@ export async function init(hosts: readonly string[], options: InitOptions, out: 
     const { restoreCluster } = await import('./restore-cluster.ts');
     return restoreCluster(new ClusterFolder(dir), hosts, { ...options, restore }, out);
   }
-  if ((options.to ?? options.identity ?? options.shortRevisions) !== undefined)
-    throw new UsageError('--to, --identity and --short-revisions require --restore');
+  if ((options.to ?? options.identity ?? options.oldRights ?? options.shortRevisions) !== undefined)
+    throw new UsageError('--to, --identity, --old-rights and --short-revisions require --restore');
   if ((hosts.length === 0) === ((add ?? renew) === undefined)) {
     throw new UsageError('give the hosts of a new cluster, or one of --add and --renew');
   }

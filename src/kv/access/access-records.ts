@@ -37,7 +37,7 @@ export interface AccessState extends Users {
   readonly tokens: SharedMap<IssuedToken>;
 }
 
-type StoredToken = Omit<IssuedToken, 'name' | 'createdRevision'>;
+export type StoredToken = Omit<IssuedToken, 'name' | 'createdRevision'>;
 
 export const NO_ACCESS_CONTROL: AccessState = {
   isOn: undefined,

@@ -147,7 +147,7 @@ export function encodeRole(permissions: readonly Uint8Array[]): Uint8Array {
   return written((sink) => writeList(sink, permissions, (_, bytes) => sink.writeBytes(bytes)));
 }
 
-function encodePermission(permission: Permission): Uint8Array {
+export function encodePermission(permission: Permission): Uint8Array {
   return written((sink) => writePermission(sink, permission));
 }
 

@@ -7,7 +7,7 @@
 import type { Slot } from '../../paxos/command.ts';
 import { type Level, levelOf } from '../../paxos/cluster-level.ts';
 import { leaderOf } from '../../paxos/core-state.ts';
-import { BackupWriter } from '../../storage/state/backup-file.ts';
+import { type BackupHead, BackupWriter } from '../../storage/state/backup-file.ts';
 import { META_KEY } from '../../storage/state/state-meta.ts';
 import { DamagedStateError } from '../../storage/database/storage-error.ts';
 import type { StateView } from '../../storage/state/state-view.ts';
@@ -38,6 +38,7 @@ const PIECE_BYTES = 256 * 1024;
 export interface BackupOptions {
   readonly replica: Replica;
   readonly clock: Clock;
+  readonly wallMs: () => number;
   readonly scheduler: Scheduler;
   readonly tickMs: number;
   /** Maximum wait before the backup's first byte. */
@@ -86,12 +87,16 @@ function isInDoubt({ core, repair }: Replica): boolean {
   return repair.divergence.isInDoubt(leaderOf(core));
 }
 
-function begin({ clock, replica }: BackupOptions): BackupOutcome {
+function begin({ clock, replica, wallMs }: BackupOptions): BackupOutcome {
   const view = viewOf(replica, () => replica.diskWaits.begin(clock.nowMs()));
   if (view === undefined) return { type: 'notDone', reason: 'notReady' };
   const { membership } = replica.core;
   const { clusterId } = membership;
-  const backup = new OpenBackup(replica, view, clusterId, levelOf(membership));
+  const { epoch, revision, slot } = view;
+  // A follower that has just started knows the time only from the leader's heartbeats.
+  const clusterMs = Math.max(replica.clusterTimeMs(), replica.core.stampMs);
+  const head = { clusterId, epoch, slot, revision, clock: { wallMs: wallMs(), clusterMs } };
+  const backup = new OpenBackup(replica, view, head, levelOf(membership));
   return { type: 'backup', backup };
 }
 
@@ -108,6 +113,7 @@ function viewOf({ store }: Replica, watchScan: WatchScan): StateView | undefined
 class OpenBackup implements Backup {
   readonly slot: Slot;
   readonly clusterId: string;
+  readonly #head: BackupHead;
   readonly #level: Level;
   readonly #replica: Replica;
   readonly #view: StateView;
@@ -115,25 +121,20 @@ class OpenBackup implements Backup {
   #after: Uint8Array | undefined;
   #stage: 'head' | 'records' | 'end' = 'head';
 
-  constructor(replica: Replica, view: StateView, clusterId: string, level: Level) {
+  constructor(replica: Replica, view: StateView, head: BackupHead, level: Level) {
     this.#replica = replica;
     this.#view = view;
     this.slot = view.slot;
-    this.clusterId = clusterId;
+    this.clusterId = head.clusterId;
+    this.#head = head;
     this.#level = level;
   }
 
   next(done: (error: Error | undefined, piece: Uint8Array | undefined) => void): void {
     switch (this.#stage) {
-      case 'head': {
+      case 'head':
         this.#stage = 'records';
-        const { epoch, revision, slot } = this.#view;
-        const { clusterId } = this;
-        return done(
-          undefined,
-          this.#writer.head({ clusterId, epoch, slot, revision }, this.#level),
-        );
-      }
+        return done(undefined, this.#writer.head(this.#head, this.#level));
       case 'records':
         return this.#readRecords(done);
       case 'end':

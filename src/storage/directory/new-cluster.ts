@@ -48,9 +48,18 @@ interface Numbering extends Pick<RevisionSource, 'shortRevisions'> {
   readonly nowMs: number;
   /** The old cluster's level, unless the state's membership has a higher one. */
   readonly sourceLevel: Level;
+  /** The lowest level of the other moments that may have been restored from the same place. */
+  readonly oldestLevel?: Level | undefined;
+  /** The highest revision in that place. */
+  readonly highestRevision?: number | undefined;
 }
 
-export interface NewClusterOptions extends NewReplica, Numbering {
+interface Filling extends Numbering {
+  /** Takes rights away from the repaired state, and returns which. */
+  readonly withdraw?: (engine: Engine) => readonly Flaw[];
+}
+
+export interface NewClusterOptions extends NewReplica, Filling {
   /** The new cluster's other voters, in ascending id order. All start with the same state. */
   readonly others?: readonly NewReplica[];
   /** The new cluster's id: 32 random hexadecimal digits. */
@@ -70,6 +79,7 @@ export interface NewCluster extends FirstRevision {
   readonly hasCredentials: boolean;
   /** What was wrong with the state, and has been repaired. */
   readonly repairs: readonly Flaw[];
+  readonly withdrawn: readonly Flaw[];
 }
 
 type Fill = (database: Database, identity: StateIdentity) => Promise<Engine>;
@@ -157,7 +167,14 @@ export async function fillDirectory(
     noteGuarded?(isGuarded: boolean): void;
   },
   membership: Membership,
-  { nowMs, shortRevisions, sourceLevel }: Numbering,
+  {
+    highestRevision = 0,
+    nowMs,
+    oldestLevel = Infinity,
+    shortRevisions,
+    sourceLevel,
+    withdraw,
+  }: Filling,
   fill: Fill,
 ): Promise<NewCluster> {
   const { incarnation, replicaId, state } = directory;
@@ -165,9 +182,10 @@ export async function fillDirectory(
   const engine = await fill(state, { clusterId: membership.clusterId, replicaId, incarnation });
   const { appliedUpTo } = engine;
   const repairs = repairState(engine);
+  const withdrawn = withdraw?.(engine) ?? [];
   const source = {
-    revision: engine.revision,
-    level: lastLevelOf(engine, sourceLevel),
+    revision: Math.max(engine.revision, highestRevision),
+    level: Math.min(lastLevelOf(engine, sourceLevel), oldestLevel),
     shortRevisions,
   };
   const { isClockBehind, revision } = firstRevision(source, nowMs);
@@ -182,7 +200,7 @@ export async function fillDirectory(
   const { isOn, tokens, users } = readAccess(engine);
   if (isOn !== undefined) directory.noteGuarded?.(isOn);
   const access = { isGuarded: isOn === true, hasCredentials: tokens.size + users.size > 0 };
-  return { membership, appliedUpTo, revision, isClockBehind, repairs, ...access };
+  return { membership, appliedUpTo, revision, isClockBehind, repairs, withdrawn, ...access };
 }
 
 /**

@@ -30,7 +30,7 @@ export const MAX_SHORT_REVISION = 99_999_999_999_999;
 export interface RevisionSource {
   /** The highest revision in the data. */
   readonly revision: number;
-  /** The level of the cluster that the data is from. */
+  /** The lowest level of the data, and of the other moments that its source can restore. */
   readonly level: Level;
   /** The operator's word that no restore has given out long revisions that clients remember. */
   readonly shortRevisions?: boolean | undefined;

@@ -1,7 +1,7 @@
 /**
  * A backup: the state at one slot, as one stream of bytes with its own checksum.
  *
- *   a line of JSON    format, version, cluster, epoch, slot and revision
+ *   a line of JSON    format, version, cluster, epoch, slot, revision and clock
  *   frames            a length in four bytes, then that many bytes of records (snapshot-chunk.ts)
  *   the end           a length of 0, and the SHA-256 of everything before that length
  *   a trailer         only if etcdctl has saved it (etcd-trailer.ts)
@@ -11,6 +11,7 @@
  */
 import { createHash, type Hash } from 'node:crypto';
 import { z } from 'zod';
+import { DATED_BACKUPS } from '../../levels/gates.ts';
 import type { Slot } from '../../paxos/command.ts';
 import { FIRST_LEVEL, type Level, NEWEST_LEVEL } from '../../paxos/cluster-level.ts';
 import type { Epoch } from '../../paxos/membership.ts';
@@ -25,6 +26,8 @@ export interface BackupHead {
   readonly epoch: Epoch;
   readonly slot: Slot;
   readonly revision: number;
+  /** The wall clock and the cluster time when it was taken. A backup below level 9 has none. */
+  readonly clock?: { readonly wallMs: number; readonly clusterMs: number } | undefined;
 }
 
 const FORMAT = 'synod-backup';
@@ -64,6 +67,7 @@ const headSchema = z.strictObject({
   epoch: z.int().positive(),
   slot: z.int().nonnegative(),
   revision: z.int().nonnegative(),
+  clock: z.strictObject({ wallMs: z.number(), clusterMs: z.number() }).optional(),
 });
 
 function versionOf(level: Level): number {
@@ -74,9 +78,10 @@ export class BackupWriter {
   readonly #hash: Hash = createHash('sha256');
 
   /** Encodes the backup's header line. The cluster `level` determines its format version. */
-  head({ clusterId, epoch, revision, slot }: BackupHead, level: Level): Buffer {
+  head({ clock, clusterId, epoch, revision, slot }: BackupHead, level: Level): Buffer {
     const version = versionOf(level);
-    const head = { format: FORMAT, version, clusterId, epoch, slot, revision };
+    const dated = level >= DATED_BACKUPS ? { clock } : {};
+    const head = { format: FORMAT, version, clusterId, epoch, slot, revision, ...dated };
     return this.#count(Buffer.from(`${JSON.stringify(head)}\n`));
   }
 
@@ -117,9 +122,9 @@ export async function readBackup(stream: AsyncIterable<Buffer>): Promise<BackupR
   if (newerSchema.safeParse(json).success) throw new NewerFormatError('the backup');
   const parsed = headSchema.safeParse(json);
   if (!parsed.success) throw new StorageError(`not a backup: ${z.prettifyError(parsed.error)}`);
-  const { clusterId, epoch, revision, slot, version } = parsed.data;
+  const { format: _, version, ...head } = parsed.data;
   const level = FIRST_LEVEL + version - FIRST_VERSION;
-  return { head: { clusterId, epoch, slot, revision }, level, frames: framesOf(bytes) };
+  return { head, level, frames: framesOf(bytes) };
 }
 
 function noBackup(start: Buffer): StorageError {
