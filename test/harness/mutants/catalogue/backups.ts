@@ -204,4 +204,47 @@ export const BACKUPS: readonly Mutant[] = [
     ],
     hints: [9],
   },
+  {
+    ...COMMON,
+    id: 'O844',
+    title: 'a restore keeps a token that was removed later',
+    expected: ['B7'],
+    mutations: [
+      {
+        file: 'recovery/later-rights.ts',
+        find: "draft.drop(key, `${name} was removed later`, 'left it out');",
+        replace: "draft.note(`${name} was removed later`, 'left it out');",
+      },
+    ],
+    hints: [1],
+  },
+  {
+    ...COMMON,
+    plan: HARMED_FILES,
+    id: 'O845',
+    title: 'a restore takes a damaged archive for a complete one',
+    expected: ['B7'],
+    mutations: [
+      {
+        file: 'backup/saved-history.ts',
+        find: 'if (doubt === undefined) return { rights };',
+        replace: "if (doubt !== '') return { rights };",
+      },
+    ],
+    hints: [1],
+  },
+  {
+    ...COMMON,
+    id: 'O846',
+    title: 'the tokens of a restore do not age',
+    expected: ['B7'],
+    mutations: [
+      {
+        file: 'recovery/token-ageing.ts',
+        find: 'Math.max(0, nowMs - wallMs)',
+        replace: 'Math.min(0, nowMs - wallMs)',
+      },
+    ],
+    hints: [1],
+  },
 ];

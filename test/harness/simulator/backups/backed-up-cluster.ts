@@ -1,4 +1,5 @@
 /** Simulated replicas with a client. All of them can be rolled back, lost or restored at once. */
+import type { Operation } from '../../../../src/kv/operation.ts';
 import { FIRST_LEVEL, levelPart, NEWEST_LEVEL } from '../../../../src/paxos/cluster-level.ts';
 import { majorities } from '../../../../src/paxos/membership.ts';
 import { DEFAULT_REPLICA_LIMITS } from '../../../../src/replica/limits.ts';
@@ -25,6 +26,8 @@ import { History } from './history.ts';
 /** What a right wall clock shows when a world begins. */
 export const EPOCH_MS = Date.UTC(2030, 0, 1);
 const KEYS = 12;
+/** That of the tokens whose names begin with `short`. The others never expire. */
+export const SHORT_TTL_MS = 3_600_000;
 
 export class BackedUpCluster {
   readonly replicas: readonly SimulatedReplica[];
@@ -75,6 +78,8 @@ export class BackedUpCluster {
       replica.start();
     }
     this.#keepWriting();
+    const ofTokens = streams.of('tokens');
+    if (ofTokens.chance(0.3)) this.#keepChangingTokens(ofTokens, []);
   }
 
   cutOff(id: number | undefined): void {
@@ -170,17 +175,32 @@ export class BackedUpCluster {
     const random = this.#random;
     this.#time.after(random.between(1, 300), () => this.#keepWriting());
     for (let left = this.isIdle ? 0 : random.pick([1, 1, 3]); left > 0; left -= 1) {
-      const [text, call] = [
-        `${this.calls.size}`,
-        { beganMs: this.#time.nowMs(), ackedMs: Infinity },
-      ];
-      this.calls.set(text, call);
+      const text = `${this.calls.size}`;
       const [key, value] = [`k${random.between(1, KEYS)}`, new TextEncoder().encode(text)];
-      const put = { type: 'put', key, value, contentType: 'a/b', prev: false } as const;
-      random.pick(this.replicas).host?.write(put, { deadlineMs: 1_000 }, ({ type }) => {
-        if (type === 'applied') call.ackedMs = this.#time.nowMs();
-      });
+      this.#write(text, { type: 'put', key, value, contentType: 'a/b', prev: false }, random);
     }
+  }
+
+  /** Adds tokens, and tries once to remove each. Access control stays off. */
+  #keepChangingTokens(random: Random, names: string[]): void {
+    this.#time.after(random.between(1, 800), () => this.#keepChangingTokens(random, names));
+    if (this.isIdle) return;
+    const old = random.chance(0.4) ? names.shift() : undefined;
+    if (old !== undefined)
+      return this.#write(`-${old}`, { type: 'tokenDelete', name: old }, random);
+    const ttlMs = random.chance(0.5) ? SHORT_TTL_MS : undefined;
+    const name = `${ttlMs === undefined ? 'long' : 'short'}${this.calls.size}`;
+    const hash = `${this.calls.size}`.padStart(64, 'a');
+    names.push(name);
+    this.#write(`+${name}`, { type: 'tokenCreate', name, hash, ttlMs, rules: [] }, random);
+  }
+
+  #write(text: string, operation: Operation, random: Random): void {
+    const call = { beganMs: this.#time.nowMs(), ackedMs: Infinity };
+    this.calls.set(text, call);
+    random.pick(this.replicas).host?.write(operation, { deadlineMs: 1_000 }, ({ type }) => {
+      if (type === 'applied') call.ackedMs = this.#time.nowMs();
+    });
   }
 }
 

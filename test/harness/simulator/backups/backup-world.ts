@@ -3,6 +3,7 @@
  * product's writer, schedule and retention, and restores run its replay. B1 to B4 are the promises
  * of docs/guide/backup.md. B5 is liveness: after the faults, backups are good again, and are pruned.
  * B6: a destination that fails raises its alarm, and one that works clears it.
+ * B7: a restore leaves out the tokens that were removed later, keeps the others, and ages them.
  */
 import { BackupError } from '../../../../src/backup/backup-error.ts';
 import { whileWatched } from '../../../../src/backup/destination-watch.ts';

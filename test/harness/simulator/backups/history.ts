@@ -1,5 +1,6 @@
 /** What a cluster has really chosen and told its clients. A disaster begins another history. */
 import { decodeCommand } from '../../../../src/kv/command-codec.ts';
+import type { Operation } from '../../../../src/kv/operation.ts';
 import { ZERO_BALLOT } from '../../../../src/paxos/ballot.ts';
 import { NEWEST_LEVEL } from '../../../../src/paxos/cluster-level.ts';
 import type { Command, Slot } from '../../../../src/paxos/command.ts';
@@ -13,7 +14,7 @@ export interface Start {
   readonly items: ReadonlyMap<string, string>;
 }
 
-/** A put that took effect. Its value is unique. */
+/** A put that took effect. Its value is unique. A token counts as a key, with `+NAME` or `-NAME`. */
 export interface Put {
   readonly key: string;
   readonly value: string;
@@ -46,16 +47,25 @@ export class History {
     this.chosen.push(entry);
     for (const bytes of commandsToApply(entry.command, this.#mark)) {
       const { operation } = decodeCommand(bytes);
-      if (operation.type !== 'put') continue;
+      const change = this.#changeOf(operation);
+      if (change === undefined) continue;
       this.puts.push({
-        key: operation.key,
-        value: new TextDecoder().decode(operation.value),
+        ...change,
         slot: this.lastSlot,
         revision: this.start.revision + this.puts.length + 1,
         leaderMs: wallMsOf(entry.command),
       });
     }
     this.#mark = ballotAfter(this.#mark, entry.command, rulesAt(NEWEST_LEVEL));
+  }
+
+  #changeOf(operation: Operation): Pick<Put, 'key' | 'value'> | undefined {
+    if (operation.type === 'put')
+      return { key: operation.key, value: new TextDecoder().decode(operation.value) };
+    if (operation.type !== 'tokenCreate' && operation.type !== 'tokenDelete') return undefined;
+    const { name: key, type } = operation;
+    if (type === 'tokenCreate') return { key, value: `+${key}` };
+    return this.itemsAt(Infinity).has(key) ? { key, value: `-${key}` } : undefined;
   }
 
   copy(): History {
@@ -67,6 +77,10 @@ export class History {
 
   itemsAt(revision: number): ReadonlyMap<string, string> {
     const puts = this.puts.filter((put) => put.revision <= revision);
-    return new Map([...this.start.items, ...puts.map(({ key, value }) => [key, value] as const)]);
+    const all = new Map([
+      ...this.start.items,
+      ...puts.map(({ key, value }) => [key, value] as const),
+    ]);
+    return new Map([...all].filter(([, value]) => !value.startsWith('-')));
   }
 }

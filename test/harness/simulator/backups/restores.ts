@@ -1,19 +1,20 @@
 /** Restores from an archive with the product's replay, and checks promise 1 of the backup guide. */
 import { isDeepStrictEqual } from 'node:util';
 import { openArchive } from '../../../../src/backup/archive-manifest.ts';
-import { type WithDatabase, withReplay } from '../../../../src/backup/archive-replay.ts';
+import { withReplay } from '../../../../src/backup/archive-replay.ts';
 import { BackupError } from '../../../../src/backup/backup-error.ts';
 import type { Reporter } from '../../../../src/backup/reporter.ts';
 import { goalOf, type Target } from '../../../../src/backup/restore-goal.ts';
 import { collect } from '../../../../src/backup/stores/object-store.ts';
+import { tokenKey } from '../../../../src/kv/access/access-records.ts';
 import { withBackup } from '../../../../src/recovery/backup-streams.ts';
-import { MemoryDatabase } from '../../memory-storage/memory-database.ts';
 import { check } from '../ghost/invariant.ts';
 import type { Random } from '../random.ts';
 import { type ArchiveLedger, isBase } from './archive-ledger.ts';
 import { type BackedUpCluster, EPOCH_MS } from './backed-up-cluster.ts';
 import { bytesOf, type Destination, streamOf } from './destination.ts';
 import type { History, Put } from './history.ts';
+import { checkRights, withDatabase } from './restored-rights.ts';
 
 export interface Restored {
   readonly backup: Buffer;
@@ -29,14 +30,14 @@ export interface RestoreWorld {
   readonly reporter: Reporter;
 }
 
-const withDatabase: WithDatabase = (use) => use(new MemoryDatabase());
-
 export async function readRestored(backup: Buffer): Promise<Restored> {
   return withBackup(streamOf(backup), async ({ content, head: { revision } }) => {
-    const entries = (await collect(content.items)).flat().filter(({ key }) => key.startsWith('k'));
-    const items = new Map(
-      entries.map(({ item, key }) => [key, Buffer.from(item.value).toString()]),
-    );
+    const items = new Map<string, string>();
+    for (const { item, key } of (await collect(content.items)).flat()) {
+      const name = key.slice(tokenKey('').length);
+      if (key.startsWith('k')) items.set(key, Buffer.from(item.value).toString());
+      else if (key === tokenKey(name)) items.set(name, `+${name}`);
+    }
     return { backup, revision, items };
   });
 }
@@ -64,7 +65,11 @@ export async function tryRestore(
   const what = JSON.stringify(target);
   try {
     const job = { archive, goal: await goalOf(archive, target), reporter, withDatabase };
-    const restored = await readRestored(await withReplay(job, ({ open }) => bytesOf(open())));
+    const { backup, clock } = await withReplay(job, async (replayed) => ({
+      backup: await bytesOf(replayed.open()),
+      clock: replayed.clock,
+    }));
+    const restored = await readRestored(backup);
     reporter.note(`restored ${what}: revision ${restored.revision}`);
     const matching = ledger.histories.filter((one) =>
       isDeepStrictEqual(one.itemsAt(restored.revision), restored.items),
@@ -76,6 +81,8 @@ export async function tryRestore(
       `B1: a restore gives the ${kind === 'latest' ? 'latest state' : `${kind} that was asked for`}`,
       what,
     );
+    const hasTokens = [...restored.items.values()].some((value) => value.startsWith('+'));
+    if (hasTokens && !ledger.isMixed) await checkRights(world, history, { clock, ...restored });
     return restored;
   } catch (error) {
     if (!(error instanceof BackupError)) throw error;

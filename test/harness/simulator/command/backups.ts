@@ -10,6 +10,8 @@ const MANY_SEEDS = 1_000;
 const SITUATIONS = {
   'restored to a time': /: restored \{"timeMs/,
   'restored to a revision': /: restored \{"revision/,
+  'token removed after the restored moment': /was removed later/,
+  'rights in doubt': /rights are in doubt/,
   'ambiguous time': /is ambiguous/,
   'base pruned': /deletes .*gz/,
   'single backup pruned': /deletes synod-/,
