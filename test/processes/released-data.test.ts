@@ -24,6 +24,7 @@ import { canMount, SmallDisk } from '../harness/torture/small-disk.ts';
 import { eventually } from '../support/until.ts';
 import { layOutCluster } from '../support/cluster.ts';
 import { clockAheadFlag } from '../support/later-clock.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { LauncherProcess, makeFolder, runProgram } from './launcher.ts';
 import { SynodCommand } from './synod-command.ts';
 import { NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
@@ -204,7 +205,7 @@ describe.each(['ed42f289', '7c04b8f4', '9596f204', '587d6594'])(
     });
 
     it('gives growing numbers in any order of restores, as do the backups in one folder', async () => {
-      const [folder, archive, single] = [makeFolder(), unpacked(), makeFolder()];
+      const [folder, archive, single] = [makeFolder(), unpacked(), temporaryFolder()];
       unpack(`test/released/${release}/closed.tar.br`, folder);
       const urls = (await startReplicas(folder, environment)).map(({ clientUrl }) => clientUrl);
       const tokenFile = join(folder, 'token');
