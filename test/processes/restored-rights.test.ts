@@ -46,7 +46,7 @@ function handle(replica: ReplicaProcess) {
     mark: async () => `${(await admin.kv.put('mark', 'here')).revision}`,
     reads: async (token: string) =>
       (await fetch(`${clientUrl}/v1/kv/app/name`, { headers: bearer(token) })).ok,
-    async writes(token: string | undefined, key = 'a/k'): Promise<boolean> {
+    writes: async (token: string | undefined, key = 'a/k'): Promise<boolean> => {
       const headers = token === undefined ? {} : bearer(token);
       return (await fetch(`${clientUrl}/v1/kv/${key}`, { method: 'PUT', body: 'x', headers })).ok;
     },
@@ -109,6 +109,10 @@ async function restored(
   return { said, ...cluster };
 }
 
+function perm(key: string, end: string): object {
+  return { permType: 'READWRITE', key: btoa(key), range_end: btoa(end) };
+}
+
 async function logFiles(folder: string): Promise<readonly string[]> {
   const archive = (await openArchive(new FolderStore(folder))) ?? fail('no archive');
   return (await collect(archive.logAfter(0))).map(({ name }) => path.join(folder, name));
@@ -154,11 +158,6 @@ test('tokens keep only what the end of the archive gives them, unless the old ri
 test('so do users and roles, access control stays on, and the admin token gets in', async () => {
   const [old, folder] = [await started({}), temporaryFolder()];
   const auth = (route: string, body: object) => old.auth(route, body, '');
-  const perm = (key: string, end: string) => ({
-    permType: 'READWRITE',
-    key: btoa(key),
-    range_end: btoa(end),
-  });
   await auth('role/add', { name: 'app' });
   await auth('role/grant', { name: 'app', perm: perm('a', 'z') });
   for (const [name, role] of Object.entries({

@@ -66,21 +66,24 @@ test('a token may do exactly what both of its versions may', () => {
       const { kept, lost } = narrowedToken(before, after, 9);
       const rights = rightsOf(decodeToken(encodeToken(kept)).rules);
       expect(rights).toEqual(both(rightsOf(own), rightsOf(later)));
-      if (lost.length === 0) expect(kept.rules).toEqual(own);
+      expect(lost).toEqual(JSON.stringify(kept.rules) === JSON.stringify(own) ? [] : ['rights']);
       expect(narrowedToken(before, { ...after, rules: [...later, ...own] }, 9).lost).toEqual([]);
     }),
     { numRuns: 2_000 },
   );
 });
 
+function rightsOfRole(role: Role): readonly boolean[] {
+  const roles = new SharedMap<Role>().with([['r', role]]);
+  return rightsOf(rulesOfUser({ issuedRevision: 1, roles: ['r'] }, roles)).slice(0, -4);
+}
+
 test('a role allows exactly the keys that both of its versions allow', () => {
-  const onKeys = (role: Role) => {
-    const roles = new SharedMap<Role>().with([['r', role]]);
-    return rightsOf(rulesOfUser({ issuedRevision: 1, roles: ['r'] }, roles)).slice(0, -4);
-  };
   fc.assert(
     fc.property(anyRole, anyRole, (own, later) => {
-      expect(onKeys(narrowedRole(own, later).kept)).toEqual(both(onKeys(own), onKeys(later)));
+      expect(rightsOfRole(narrowedRole(own, later).kept)).toEqual(
+        both(rightsOfRole(own), rightsOfRole(later)),
+      );
     }),
     { numRuns: 2_000 },
   );
