@@ -79,7 +79,7 @@ export class BackedUpCluster {
     }
     this.#keepWriting();
     const ofTokens = streams.of('tokens');
-    if (ofTokens.chance(0.3)) this.#keepChangingTokens(ofTokens, []);
+    if (!ofTokens.chance(0.75)) this.#keepChangingTokens(ofTokens, []);
   }
 
   cutOff(id: number | undefined): void {
