@@ -81,7 +81,7 @@ export interface LeadersBallot {
   readonly leader: number;
 }
 
-/** Ends expired leases and keys. Only the leader proposes this operation. */
+/** Ends expired leases and keys, as the leader decides. An empty one only logs the time. */
 export interface Expire {
   readonly type: 'expire';
   /** The proposing leader's ballot. The expiry is ignored if the ballot has changed since. */

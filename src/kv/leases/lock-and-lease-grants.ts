@@ -63,6 +63,8 @@ function* loadRecords(view: View, operation: LeaseOperation): Applying<void> {
     if (lock !== undefined) yield* loaded(view, [leaseKey(lock.lease)]);
     return;
   }
+  // An idle cluster logs its time with an empty `Expire`, which must not wait for the disk.
+  if (operation.type === 'expire' && operation.leases.length + operation.keys.length === 0) return;
   const named = operation.type === 'expire' ? operation.leases : [operation];
   const leases = named.flatMap(({ lease }) => (lease === undefined ? [] : [leaseKey(lease)]));
   yield* loaded(view, [LEASE_COUNTERS, ...leases]);
