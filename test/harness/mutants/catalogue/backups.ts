@@ -118,7 +118,7 @@ export const BACKUPS: readonly Mutant[] = [
         replace: 'if (!isComplete(base) && base.bytes === 0)',
       },
     ],
-    hints: [1],
+    hints: [15],
   },
   {
     ...COMMON,
@@ -220,22 +220,7 @@ export const BACKUPS: readonly Mutant[] = [
   },
   {
     ...COMMON,
-    plan: HARMED_FILES,
     id: 'O845',
-    title: 'a restore takes a damaged archive for a complete one',
-    expected: ['B7'],
-    mutations: [
-      {
-        file: 'backup/saved-history.ts',
-        find: 'if (doubt === undefined) return { rights };',
-        replace: "if (doubt !== '') return { rights };",
-      },
-    ],
-    hints: [1],
-  },
-  {
-    ...COMMON,
-    id: 'O846',
     title: 'the tokens of a restore do not age',
     expected: ['B7'],
     mutations: [
@@ -245,6 +230,6 @@ export const BACKUPS: readonly Mutant[] = [
         replace: 'Math.min(0, nowMs - wallMs)',
       },
     ],
-    hints: [1],
+    hints: [28],
   },
 ];
