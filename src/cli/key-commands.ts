@@ -218,7 +218,7 @@ export function addKeyCommands(program: StrictCommand): void {
     '[file]',
   )
     .option('--dry-run', 'check and count, and write nothing')
-    .option('--leased <how>', 'keys in FILE with an etcd lease: skip, keep, or a TTL')
+    .option('--leased <how>', 'keys with a lease or session: skip, keep, or a TTL (FILE only)')
     .option('--from-etcd <url>', 'copy the keys and leases of a running etcd')
     .option('--from-consul <url>', 'copy the keys of a running Consul')
     .option('--prefix <prefix>', 'copy only the keys that begin with this')

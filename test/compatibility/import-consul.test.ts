@@ -80,9 +80,16 @@ test('copies keys and flags from Consul, and catches up', async ({ skip }) => {
   expect((await copyWith(TOKEN, '--prefix=none')).stderr).toContain('Consul shows no keys');
   expect((await copyWith(TOKEN, '--prefix=app/世界 ?')).stdout).toMatch(/^1 written/);
   expect(await copyWith(TOKEN, '--prefix=app/')).toMatchObject({
-    status: 0,
-    stderr: expect.stringContaining('keys that a session holds: 1'),
+    status: 1,
+    stderr: expect.stringMatching(/"app\/lock"[^]*--leased skip[^]*no key was changed/),
   });
+  expect((await copyWith(TOKEN, '--prefix=app/', '--leased=60s')).status).toBe(2);
+  expect(await copyWith(TOKEN, '--prefix=app/', '--leased=skip')).toMatchObject({
+    status: 0,
+    stderr: expect.stringContaining('left out, because a session holds them: 1'),
+  });
+  expect(await store.get('app/lock')).toBeUndefined();
+  expect((await copyWith(TOKEN, '--prefix=app/', '--leased=keep')).status).toBe(0);
   expect(await textsOf(store, '')).toEqual({
     'app/': '',
     'app/lock': 'anna',

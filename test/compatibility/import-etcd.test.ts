@@ -117,7 +117,7 @@ test("revisions continue above etcd's, and others' history goes only with consen
   expect((await store.get('busy'))?.revision).toBe(third + 3);
 });
 
-test('without the right to raise the revision, it copies and warns', async () => {
+test('without the right to raise the revision, it copies only with --keep-revision', async () => {
   const adminTokenFile = path.join(makeFolder(), 'admin-token');
   writeFileSync(adminTokenFile, 'an-admin-token-for-this-test', { mode: 0o600 });
   useCredentials({ token: 'an-admin-token-for-this-test' });
@@ -127,10 +127,15 @@ test('without the right to raise the revision, it copies and warns', async () =>
   const rights = `--write keys leases:own --read cluster --output ${token} --token-file ${adminTokenFile}`;
   await new SynodCommand([url]).run(`access add copier ${rights}`.split(' '));
   for (let at = 0; at < 20; at += 1) await etcd.put('a', `${at}`);
-  expect(await copy('--token-file', token)).toMatchObject({
+  for (const more of ['--dry-run', '--yes']) {
+    expect(await copy('--token-file', token, more)).toMatchObject({
+      status: 7,
+      stderr: expect.stringMatching(/lacks "write" on the cluster[^]*--keep-revision/),
+    });
+  }
+  expect(await copy('--token-file', token, '--keep-revision')).toMatchObject({
     status: 0,
     stdout: expect.stringMatching(/^1 written/),
-    stderr: expect.stringMatching(/lacks "write" on the cluster[^]*Fencing tokens go back/),
   });
 });
 

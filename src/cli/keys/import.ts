@@ -15,24 +15,17 @@ import { type ImportInput, openImportInput } from './import-input.ts';
 import { isUnchanged, storedItems } from './stored-items.ts';
 import { printable } from '../../process/terminal-text.ts';
 
-export interface ImportOptions extends CopyOptions {
-  readonly leased?: string;
-}
-
 /** Batch sizes. A transaction allows 1,000 guards and actions, and each key needs two. */
 const BATCH_ITEMS = 500;
 const BATCH_CHARS = 1_000_000;
 /** How often a batch is compared and sent while other clients change its keys. */
 const ATTEMPTS = 5;
 
-export async function importKeys(call: Call<ImportOptions>): Promise<number | void> {
+export async function importKeys(call: Call<CopyOptions>): Promise<number | void> {
   const { args, options, session } = call;
   const { dryRun = false, fromConsul, fromEtcd } = options;
-  if (fromEtcd !== undefined || fromConsul !== undefined) {
-    if (options.leased !== undefined)
-      throw new UsageError('--leased is only for a FILE: leave it out');
+  if (fromEtcd !== undefined || fromConsul !== undefined)
     return (await import('./copy/copy.ts')).copyKeys(call);
-  }
   const stray = Object.keys(options).find((name) => name !== 'dryRun' && name !== 'leased');
   if (stray !== undefined)
     throw new UsageError(`${flagOf(stray)} needs --from-etcd or --from-consul`);

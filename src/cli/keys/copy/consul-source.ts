@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { nodeFetch } from '../../../client/tls.ts';
 import { compareKeys, type Key } from '../../../kv/key.ts';
 import { CommandError, EXIT } from '../../../process/exit-status.ts';
+import { printable } from '../../../process/terminal-text.ts';
 import { amount } from '../../progress.ts';
 import { connectionFailure, noResponse } from './source-failure.ts';
 import type { Source, SourceKey, SourcePlace, SourceView } from './source.ts';
@@ -32,11 +33,14 @@ interface ConsulResponse {
 export class ConsulSource implements Source {
   readonly #place: SourcePlace;
   readonly #token: string | undefined;
+  /** What to do with the keys that a session holds. */
+  readonly #leased: 'skip' | 'keep' | undefined;
   readonly #node;
 
-  constructor(place: SourcePlace, token: string | undefined) {
+  constructor(place: SourcePlace, token: string | undefined, leased?: 'skip' | 'keep') {
     this.#place = place;
     this.#token = token;
+    this.#leased = leased;
     this.#node = nodeFetch(place.tls);
   }
 
@@ -46,16 +50,19 @@ export class ConsulSource implements Source {
       datacentersSchema,
     );
     const { entries, headers } = await this.#entries(prefix);
-    const keys = entries
+    const wanted = entries.filter((entry) => keyOf(entry).startsWith(prefix));
+    const held = wanted.filter(isHeld);
+    if (held[0] !== undefined && this.#leased === undefined) throw heldKeys(held[0], held.length);
+    const keys = wanted
+      .filter((entry) => this.#leased === 'keep' || !isHeld(entry))
       .map(sourceKeyOf)
-      .filter(({ key }) => key.startsWith(prefix))
       .toSorted((a, b) => compareKeys(a.key, b.key));
     const isPartial = headers.get('x-consul-results-filtered-by-acls') === 'true';
     return {
       origin: `consul-${datacenter}`,
       moment: `index ${headers.get('x-consul-index')}`,
       count: keys.length,
-      notes: notesOn(entries, isPartial),
+      notes: notesOn(entries, wanted.length - keys.length, isPartial),
       isPartial,
       hides: async (key) => isPartial || this.#denies(key),
       *pages() {
@@ -149,20 +156,39 @@ async function textOf({ body }: Response, onChunk: () => void): Promise<string> 
   return Buffer.concat(chunks).toString();
 }
 
+function keyOf(entry: Entry): Key {
+  return Buffer.from(entry.Key).toString('latin1');
+}
+
+function isHeld({ Session = '' }: Entry): boolean {
+  return Session !== '';
+}
+
+/** Nothing would end the copy of such a key, so a leader that it names would stay for ever. */
+function heldKeys(first: Entry, count: number): CommandError {
+  const more = count > 1 ? ` and ${count - 1} more` : '';
+  const problem = `a session holds "${printable(first.Key)}"${more}, and sessions cannot be copied`;
+  return new CommandError(EXIT.failed, problem, [
+    'leave such keys out:  --leased skip',
+    'or copy them as plain keys, which are not locked and never expire:  --leased keep',
+  ]);
+}
+
 function sourceKeyOf(entry: Entry): SourceKey {
   return {
-    key: Buffer.from(entry.Key).toString('latin1'),
+    key: keyOf(entry),
     value: Buffer.from(entry.Value ?? '', 'base64'),
     ...(entry.Flags !== '0' && { flags: entry.Flags }),
   };
 }
 
-function notesOn(entries: readonly Entry[], isPartial: boolean): readonly string[] {
+function notesOn(
+  entries: readonly Entry[],
+  skipped: number,
+  isPartial: boolean,
+): readonly string[] {
   const notes: string[] = [];
-  const held = entries.filter(({ Session = '' }) => Session !== '').length;
-  if (held > 0) {
-    notes.push(`keys that a session holds: ${held}; their copies are not locked and do not expire`);
-  }
+  if (skipped > 0) notes.push(`keys left out, because a session holds them: ${skipped}`);
   if (isPartial) {
     notes.push('incomplete: Consul left out keys that the token may not read');
   } else if (entries.length === 0) {

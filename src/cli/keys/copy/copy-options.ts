@@ -15,6 +15,7 @@ export interface CopyOptions {
   readonly fromCert?: string;
   readonly fromKey?: string;
   readonly prefix?: string;
+  readonly leased?: string;
   readonly overwrite?: boolean;
   readonly skipTooLarge?: boolean;
   readonly keepRevision?: boolean;
@@ -24,7 +25,7 @@ export interface CopyOptions {
 
 /** Validates the options and creates the source, without connecting yet. */
 export async function sourceOf(options: CopyOptions, timeoutMs: number): Promise<Source> {
-  const { fromConsul, fromEtcd, fromPasswordFile, fromTokenFile, fromUser } = options;
+  const { fromConsul, fromEtcd, fromPasswordFile, fromTokenFile, fromUser, leased } = options;
   if (fromEtcd !== undefined && fromConsul !== undefined) {
     throw new UsageError('give --from-etcd or --from-consul, not both');
   }
@@ -32,6 +33,7 @@ export async function sourceOf(options: CopyOptions, timeoutMs: number): Promise
     if (fromTokenFile !== undefined) {
       throw new UsageError('--from-token-file is for Consul; etcd takes --from-user');
     }
+    if (leased !== undefined) throw new UsageError("etcd's leases are copied: leave out --leased");
     const place = { ...sourceAddress('--from-etcd', fromEtcd, options), timeoutMs };
     const { EtcdSource } = await import('./etcd-source.ts');
     return new EtcdSource(place, userOf(options));
@@ -39,9 +41,12 @@ export async function sourceOf(options: CopyOptions, timeoutMs: number): Promise
   if (fromUser !== undefined || fromPasswordFile !== undefined) {
     throw new UsageError('a user and a password are for etcd; Consul takes --from-token-file');
   }
+  if (leased !== undefined && leased !== 'skip' && leased !== 'keep')
+    throw new UsageError(`--leased: with Consul, write skip or keep, not "${leased}"`);
   const place = { ...sourceAddress('--from-consul', fromConsul ?? '', options), timeoutMs };
   const { ConsulSource } = await import('./consul-source.ts');
-  return new ConsulSource(place, fromTokenFile === undefined ? undefined : tokenIn(fromTokenFile));
+  const token = fromTokenFile === undefined ? undefined : tokenIn(fromTokenFile);
+  return new ConsulSource(place, token, leased);
 }
 
 function sourceAddress(

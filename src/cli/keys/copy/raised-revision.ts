@@ -5,10 +5,14 @@
  */
 import type { RevisionSummary } from '../../../client/routes/kv.ts';
 import { MAX_RAISED_REVISION } from '../../../kv/revisions.ts';
+import { CommandError, EXIT } from '../../../process/exit-status.ts';
 import { codeOf, type Session } from '../../session.ts';
 import type { CopyOptions } from './copy-options.ts';
 import { isMarkOf } from './origin-mark.ts';
 import type { SourceView } from './source.ts';
+
+const ONLY_COPY =
+  'only copy, though fencing tokens may go back and watches may miss changes:  --keep-revision';
 
 /** Asks what must be asked, and changes nothing. Returns the step that raises the revision, if any. */
 export async function planRaise(
@@ -21,18 +25,13 @@ export async function planRaise(
   const target = last + 2;
   const { revision } = await session.read(({ cluster }, call) => cluster.status(call));
   const { enabled, rules } = await session.read(({ auth }, call) => auth.self(call));
-  const obstacle =
-    (enabled &&
-      !rules.some(({ allow, cluster }) => cluster && allow === 'write') &&
-      'this token lacks "write" on the cluster') ||
-    (target > MAX_RAISED_REVISION && `no revision can be raised above ${MAX_RAISED_REVISION}`);
-  if (obstacle !== false) {
-    session.out.note(
-      `Warning: Synod's revision, ${revision}, is not made to follow etcd's, ${last}, because ${obstacle}.\n` +
-        "  Restart every program that remembers a revision of etcd, such as Kubernetes' controllers and kubelets, or it may miss changes." +
-        (revision > last ? '' : ' Fencing tokens go back.'),
-    );
-    return undefined;
+  if (target > MAX_RAISED_REVISION) {
+    const problem = `etcd's revision is ${last}, and Synod's cannot be raised above ${MAX_RAISED_REVISION}`;
+    throw new CommandError(EXIT.failed, problem, [ONLY_COPY]);
+  }
+  if (enabled && !rules.some(({ allow, cluster }) => cluster && allow === 'write')) {
+    const problem = `this token lacks "write" on the cluster, which it needs to continue above etcd's revisions`;
+    throw new CommandError(EXIT.notAllowed, problem, ['give it that right', `or ${ONLY_COPY}`]);
   }
   const readsAll = !enabled || rules.some(({ keys }) => keys === '');
   const loss = `the history before revision ${target}, which others may need for undo and watches`;
