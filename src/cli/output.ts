@@ -4,6 +4,7 @@
  * exact text, separated by tabs.
  */
 import { fchmodSync, fstatSync } from 'node:fs';
+import { CommandError, EXIT } from '../process/exit-status.ts';
 import { onTerminal, printable } from '../process/terminal-text.ts';
 import { displayWidth, padEnd } from './display-width.ts';
 import { roundedDuration } from './durations.ts';
@@ -50,13 +51,9 @@ export class Output {
     return this.#notes.isTTY === true;
   }
 
-  /** For a secret: if standard output is a file, only its owner may use it from now on. */
+  /** For secrets, and for copies of the keys. */
   makePrivate(): void {
-    const { fd } = this.#data;
-    if (fd === undefined) return;
-    // `bigint` avoids the bug of Node that `guardOutput` describes.
-    const file = fstatSync(fd, { bigint: true });
-    if (file.isFile() && (file.mode & 0o077n) !== 0n) fchmodSync(fd, 0o600);
+    if (this.#data.fd !== undefined) makePrivate(this.#data.fd);
   }
 
   /** Writes data with backpressure, so that a slow reader does not exhaust memory. */
@@ -143,6 +140,20 @@ export class Output {
   /** Replaces the last progress line. To be used on a terminal only. */
   progress(text: string): void {
     this.#notes.write(`\r\u001B[K${text}`);
+  }
+}
+
+/** If the shell has opened a file as this descriptor, only its owner may use it from now on. */
+export function makePrivate(fd: number): void {
+  // `bigint` avoids the bug of Node that `guardOutput` describes.
+  const file = fstatSync(fd, { bigint: true });
+  if (!file.isFile() || (file.mode & 0o077n) === 0n) return;
+  try {
+    fchmodSync(fd, 0o600);
+  } catch (error) {
+    const problem = 'others may use the output file, and this user cannot change that';
+    const hint = 'create it after "umask 077", or accept its permissions:  | cat > FILE';
+    throw new CommandError(EXIT.failed, problem, [hint], error);
   }
 }
 

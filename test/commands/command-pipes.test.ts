@@ -1,7 +1,7 @@
 /** The CLI with paths that are not regular files, with readers that leave, and with full disks. */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -69,6 +69,14 @@ async function halfway(then: 'hangs' | 'hangsUp'): Promise<string> {
   onTestFinished(() => server.close().closeAllConnections());
   return `http://127.0.0.1:${port}`;
 }
+
+test.each(['export > copy', 'backup - > copy', 'backup /dev/fd/3 3> copy'])(
+  'the file of `%s` is readable only by its owner',
+  async (line) => {
+    expect(await shell(`umask 022; synod ${line}`)).toMatchObject({ status: 0 });
+    expect(statSync(path.join(folder, 'copy')).mode & 0o777).toBe(0o600);
+  },
+);
 
 describe('backup', () => {
   test.each([

@@ -35,6 +35,7 @@ import {
   checkWhileStoring,
 } from '../../recovery/backup-streams.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
+import { makePrivate } from '../output.ts';
 
 export interface Target {
   readonly type: 'output' | 'stream' | 'file' | 'object';
@@ -62,6 +63,7 @@ export async function targetOf(name: string, mayReplace: boolean): Promise<Targe
   const found = name === '-' ? undefined : statSync(name, { throwIfNoEntry: false });
   if (name === '-' || (found !== undefined && isSameFile(found, fstatSync(STDOUT)))) {
     refuseTerminal(STDOUT);
+    makePrivate(STDOUT);
     return { type: 'output', name };
   }
   if (found === undefined) return { type: 'file', name };
@@ -143,6 +145,7 @@ function removeOnSignal(partial: string): void {
 function openStream(name: string): Writable {
   const fd = openSync(name, 'a');
   refuseTerminal(fd);
+  makePrivate(fd);
   return createWriteStream('', { fd });
 }
 

@@ -26,6 +26,7 @@ async function printKeys(
   const revision =
     options.revision === undefined ? undefined : parseWhole('--revision', options.revision);
   needWholeOutput('the export is incomplete: do not import what was written');
+  if (!session.isCurl) out.makePrivate();
   const progress = new Progress(out, { unit: 'keys' });
   let keys = 0;
   let at = 0;
