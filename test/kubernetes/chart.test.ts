@@ -179,7 +179,7 @@ describe.skipIf(!hasHelm)('rendered,', () => {
   });
 
   test('a pod copies the CA only where it can change, and an application has a copy', () => {
-    const values = ['tls.existingSecret=own', 'tokens.web.read={keys:}'];
+    const values = ['tls.existingSecret=own', 'tokens.web.read={keys}'];
     const copiers = [...values, values.join()].map((one) => render(one)['Deployment/synod-ca']);
     expect(copiers.map((one) => one?.spec.template?.spec.containers[0]?.args)).toEqual([
       undefined,
@@ -190,7 +190,7 @@ describe.skipIf(!hasHelm)('rendered,', () => {
 
   test('a token with a service account has no Secret, unless it names one', () => {
     const own = 'tls.existingSecret=own';
-    const values = `${own},tokens.web.read={keys:},tokens.web.serviceAccount=shop`;
+    const values = `${own},tokens.web.read={keys},tokens.web.serviceAccount=shop`;
     const [without, manifests] = [render(own), render(values)];
     expect(Object.keys(manifests)).toEqual(Object.keys(without));
     for (const [name, { rules }] of Object.entries(manifests))
@@ -205,7 +205,7 @@ describe.skipIf(!hasHelm)('rendered,', () => {
   });
 
   test('only a service account restarts the replicas, and gives them a token of their own', () => {
-    const token = 'tokens.web.read={keys:}';
+    const token = 'tokens.web.read={keys}';
     const values = `${token},tokens.web.serviceAccount=shop`;
     const mounts = expect.arrayContaining([expect.objectContaining({ name: 'account' })]);
     const withToken = { spec: { containers: [{ volumeMounts: mounts }] } };
@@ -246,9 +246,9 @@ describe.skipIf(!hasHelm)('rendered,', () => {
   });
 
   test.each([
-    ['tokens.web.read={keys:},tokens.web.byteRate=0', 'tokens.web.byteRate: '],
+    ['tokens.web.read={keys},tokens.web.byteRate=0', 'tokens.web.byteRate: '],
     ['tokens.web.rate=5', 'a token needs 1 to'],
-    ['tokens.admin.read={keys:}', 'choose another name'],
+    ['tokens.admin.read={keys}', 'choose another name'],
     ['quotas[0].prefix=a', 'a quota needs'],
     ['quotas[0].prefix=a,quotas[0].bytes=5M', 'is not a size'],
   ])('the hook refuses %s', (values, hint) => {
@@ -352,8 +352,10 @@ describe.skipIf(!hasHelm)('rendered,', () => {
     ['image=', 'name the image'],
     ['replicas=2', 'replicas'],
     ['members.4.priority=1', 'remove members.4'],
-    ['tokens.web.read={web/}', 'keys:|locks:'],
-    ['tokens.web.reads={keys:}', 'reads'],
+    ['tokens.web.read={web/}', 'keys:.|locks:.'],
+    ['tokens.web.read={keys:}', 'keys:.|locks:.'],
+    ['tokens.web.write={locks:}', 'keys:.|locks:.'],
+    ['tokens.web.reads={keys}', 'reads'],
     ['tokens.web.secretName=synod-tls', 'needs the name synod-tls'],
     ['tokens.a.secretName=one,tokens.b.secretName=one', 'the Secret one is used twice'],
     ['tokens.a.serviceAccount=system:serviceaccount:prod:a', 'write NAME, or NAMESPACE/NAME'],

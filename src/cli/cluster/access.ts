@@ -295,11 +295,6 @@ function durationOf(option: string, text: string | undefined): string | undefine
 
 /** Returns `undefined` if the options name no rule. */
 function rulesOf({ read = [], write = [] }: RuleOptions): readonly Rule[] | undefined {
-  const open = [...read, ...write].find((what) => what === 'keys:' || what === 'locks:');
-  if (open !== undefined) {
-    const kind = open.slice(0, -1);
-    throw new UsageError(`the prefix after "${open}" is empty`, `for all ${kind}, write:  ${kind}`);
-  }
   const rules = [
     ...read.map((what) => ruleOf('read', what)),
     ...write.map((what) => ruleOf('write', what)),

@@ -6,8 +6,11 @@ const WITH_PREFIX = /^(keys|locks)(?::(.*))?$/s;
 const WHOLE = /^(leases|cluster|access)$/;
 
 export function ruleOf(allow: 'read' | 'write', what: string): Rule {
-  const [, kind, prefix = ''] = WITH_PREFIX.exec(what) ?? [];
-  if (kind !== undefined) return { allow, [kind]: prefix };
+  const [, kind, prefix] = WITH_PREFIX.exec(what) ?? [];
+  // An unset variable must not grant everything.
+  if (prefix === '')
+    throw new UsageError(`the prefix after "${what}" is empty`, `for all ${kind}, write:  ${kind}`);
+  if (kind !== undefined) return { allow, [kind]: prefix ?? '' };
   if (what === 'leases:own') return { allow, ownLeases: true };
   if (WHOLE.test(what)) return { allow, [what]: true };
   throw new UsageError(

@@ -51,7 +51,7 @@ export function chartRightsSteps({ directory }: Sandbox, api: ApiServer): Steps 
     image: 'synod',
     fullnameOverride: 'kv',
     tls: { existingSecret: 'own' },
-    tokens: { web: { read: ['keys:'] } },
+    tokens: { web: { read: ['keys'] } },
   };
   const flags = { image: 'synod', fullnameOverride: 'flags' };
 

@@ -54,7 +54,7 @@ export function subchartSteps(operator: Operator): Steps {
     async 'subchart: an upgrade with --wait adds a token, settings of members and the archive'() {
       await run(`${SYNOD} access add own --read keys:own/; ${SYNOD} quota set own/ --keys 5
         kubectl create secret generic s3 --from-env-file=s3.env
-        ${UPGRADE} --wait --set 'synod.tokens.report.read={keys:app/$$},synod.tokens.leaked.read={keys:}' \
+        ${UPGRADE} --wait --set 'synod.tokens.report.read={keys:app/$$},synod.tokens.leaked.read={keys}' \
           --set synod.members.2.priority=3,synod.members.3.readLeaseMs=2000 \
           --set synod.archive.to=s3://backups/shop,synod.s3.existingSecret=s3,synod.networkPolicy.enabled=true`);
       assert.match(await rightsOf(await tokenOf('report')), /read keys:app\/\$\$/);
@@ -69,7 +69,7 @@ export function subchartSteps(operator: Operator): Steps {
     },
     async 'subchart: a taken name, a new name and a new storage size are refused in time'() {
       await operator.expectRefusal(
-        `${UPGRADE} --set 'synod.tokens.own.read={keys:}'`,
+        `${UPGRADE} --set 'synod.tokens.own.read={keys}'`,
         /made by hand/,
       );
       await assert.rejects(run(`${UPGRADE} --set synod.nameOverride=kv`), /cannot be renamed/);
@@ -147,7 +147,7 @@ export function subchartSteps(operator: Operator): Steps {
       const without = await revision();
       await run(`${UPGRADE} --wait --set synod.archive.to=s3://backups/shop`);
       await operator.expectRefusal(
-        `${UPGRADE} --set 'synod.archive.to=,synod.tokens.own.read={keys:}'`,
+        `${UPGRADE} --set 'synod.archive.to=,synod.tokens.own.read={keys}'`,
         /made by hand/,
       );
       await run(`helm rollback shop ${without} --wait`);
