@@ -9,7 +9,8 @@
 # /opt/synod/current. It restarts a running replica for a new version, setting, admin token or unit;
 # certificates and the secret only need a reload.
 # If the replica then fails to serve as it did before, it puts the former files back, and fails.
-# It restarts no replica that the cluster needs for its majority, unless you add --force.
+# It restarts no replica that the cluster needs for its majority, and overwrites no edit of
+# /etc/synod/config.json, unless you add --force.
 # If the running cluster is too old for a rolling upgrade, it changes nothing, and names the two ways.
 # With --restore, it replaces the replica's data by what `synod init --restore` put in the folder.
 # After a power cut at any point, the old or the new version starts: run it again to complete it.
@@ -134,6 +135,16 @@ replace_pair() {
 
 is_installed() {
   cmp -s "$here/$1" "/etc/synod/$1"
+}
+
+# Whether the installed configuration has changed since this script wrote it. The scripts before 0.9.0
+# kept no record, but an edit in the folder makes the folder's file the newer one.
+is_edited_here() {
+  if [ -e $written ]; then
+    ! cmp -s $written /etc/synod/config.json
+  else
+    [ -n "$(find /etc/synod/config.json -newer "$here/config.json")" ]
+  fi
 }
 
 is_older() {
@@ -303,8 +314,10 @@ units=/etc/systemd/system
 # This marker file records a pending restart, in case the script is interrupted.
 pending=/etc/synod/restart-pending
 working=/etc/synod/.working
-settings_files="/etc/synod/config.json /etc/synod/admin-token /etc/synod/ca.crt /etc/synod/installed-by
-  $units/synod.service $units/synod-backup.service"
+# A copy of the config.json that this script wrote last.
+written=/etc/synod/installed-config
+settings_files="$written /etc/synod/config.json /etc/synod/admin-token /etc/synod/ca.crt
+  /etc/synod/installed-by $units/synod.service $units/synod-backup.service"
 program_links="$releases/current /usr/local/bin/synod"
 restore=no force=no unpacked=
 for word; do
@@ -397,6 +410,10 @@ if [ $restore = no ] && [ -s /etc/synod/config.json ] && ! is_older "$version" 0
       refuse_rolling_upgrade "the running replica may be too old for a rolling upgrade, and asking it has failed: $said."
     fi
   }
+fi
+if [ $force = no ] && [ -s /etc/synod/config.json ] && ! is_installed config.json && is_edited_here; then
+  diff /etc/synod/config.json "$here/config.json" >&2 || true
+  fail '/etc/synod/config.json was edited on this machine, and the folder would change it as shown above, so nothing was changed. To keep the edit, copy that file into your own copy of the folder, and install it before any other change. To overwrite it, add --force'
 fi
 
 # The folder has the unit of the version that wrote it, which may not be this one.
@@ -501,6 +518,7 @@ replace_pair "$here"
 for name in secret admin-token; do put "$here/$name" /etc/synod/$name secret; done
 [ -L /etc/synod/data ] || switch_link /var/lib/synod /etc/synod/data
 put "$here/config.json" /etc/synod/config.json
+put "$here/config.json" $written
 [ $direction != back ] || switch_version
 put "$unit" $units/synod.service
 systemctl daemon-reload

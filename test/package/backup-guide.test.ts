@@ -92,8 +92,9 @@ const SCRIPT = `
     nsenter --net=machines/10.0.0.$id/network sh -c "ip address flush eth0; ip address add 10.0.0.1$id/24 dev eth0"
     ln -s 10.0.0.$id machines/10.0.0.1$id
   done
-  on 10.0.0.11 'sed -i "s/10.0.0.[23]/&0/" /etc/synod/config.json; systemctl restart --no-block synod'
+  on 10.0.0.11 'sed -i.kept "s/10.0.0.[23]/&0/" /etc/synod/config.json; systemctl restart --no-block synod'
   eventually logged 10.0.0.1 synod 'in the configuration is ignored'
+  on 10.0.0.11 mv /etc/synod/config.json.kept /etc/synod/config.json
   ${page('moved')}
   eventually synod health
   synod export > restored-moved.ndjson`;

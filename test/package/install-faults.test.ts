@@ -203,3 +203,46 @@ test('neither a setting that cannot start nor a restart at a bad time stops a cl
   const { stdout } = runOnMachines(temporaryFolder(), [CLUSTER], { count: 3, limitMs: 580_000 });
   expect(stdout).toMatch(/\nhello$/);
 });
+
+const EDITED = `
+  installs() { scp -rp synod-cluster/10.0.0.1 10.0.0.1: && ssh 10.0.0.1 sudo sh 10.0.0.1/install.sh "$@"; }
+  files() { on 10.0.0.1 'find /etc/synod -type f -exec cksum {} +; ls /opt/synod'; }
+  refuses() {
+    files > before
+    if installs "$@" 2> failure; then exit 1; fi
+    grep 'was edited on this machine' failure
+    files | diff before -
+  }
+  edit_there() { on 10.0.0.1 "sed -i $1 /etc/synod/config.json; systemctl reload synod"; }
+  own=synod-cluster/10.0.0.1/config.json
+  ${blocksOf('deployment', 'unpack').join('')}
+  synod init 10.0.0.1
+  scp ${FILE} 10.0.0.1:
+  installs ${FILE}
+
+  edit_there s/info/warn/
+  refuses ${FILE}
+  grep '"warn"' failure
+  sed -i s/info/debug/ $own
+  refuses
+  on 10.0.0.1 cat /etc/synod/config.json > $own
+  installs
+  sed -i s/warn/info/ $own
+  installs
+
+  # The script of 0.8.0 kept no record.
+  on 10.0.0.1 rm /etc/synod/installed-config
+  edit_there s/info/warn/
+  refuses
+  installs --force
+  on 10.0.0.1 rm /etc/synod/installed-config
+  sed -i s/info/debug/ $own
+  installs
+  on 10.0.0.1 grep -o debug /etc/synod/config.json`;
+
+test('an edit of the installed configuration is not overwritten', ({ skip }) => {
+  const why = whyNoMachines() ?? whyNoStandalone();
+  skip(why !== undefined, why);
+  const { stdout } = runOnMachines(temporaryFolder(), [EDITED], { count: 1, limitMs: LIMIT_MS });
+  expect(stdout).toMatch(/\ndebug$/);
+});

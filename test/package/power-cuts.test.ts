@@ -47,7 +47,7 @@ const CUTS = `
     mount -o loop,X-mount.mkdir $1 looked-at
     (cd looked-at/changes; cksum etc/passwd 2> /dev/null || true
       find etc/synod etc/systemd/system opt/synod/current usr/local/bin \\
-        \\( -name '*.new' -o -name '*pending' -o -name .working -o -name copied-secrets -o -name installed-by -o -name room -o -name old -o -name new \\) -prune \\
+        \\( -name '*.new' -o -name '*pending' -o -name .working -o -name copied-secrets -o -name 'installed-*' -o -name room -o -name old -o -name new \\) -prune \\
         -o -type l -printf '%p %l\\n' -o -type f -exec cksum {} + 2> /dev/null | sort)
     umount looked-at
   }
