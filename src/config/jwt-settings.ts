@@ -16,6 +16,40 @@ export interface WantedClaims {
 const MAX_ISSUERS = 16;
 const EXACT_TYPES: ReadonlySet<string> = new Set(['string', 'number', 'boolean']);
 
+/**
+ * The issuers that give anyone a JWT for any audience, and their claims that say whose job it is.
+ * `job_workflow_ref` is not among them, because any repository may call a public workflow.
+ */
+const SHARED_ISSUERS: ReadonlyMap<string, readonly string[]> = new Map([
+  [
+    'https://token.actions.githubusercontent.com',
+    [
+      'repository_id',
+      'repository',
+      'repository_owner_id',
+      'repository_owner',
+      'workflow_ref',
+      'enterprise_id',
+      'enterprise',
+      'sub',
+    ],
+  ],
+  [
+    'https://gitlab.com',
+    [
+      'project_id',
+      'project_path',
+      'namespace_id',
+      'namespace_path',
+      'job_project_id',
+      'job_project_path',
+      'job_namespace_id',
+      'job_namespace_path',
+      'sub',
+    ],
+  ],
+]);
+
 const text = z.string().min(1);
 
 const exact = text.refine((given) => given === given.trim(), 'begins or ends with a space');
@@ -68,7 +102,16 @@ const issuerSchema = z
     ({ caFile, keysTokenFile, keysUrl }) =>
       keysUrl !== undefined || (caFile ?? keysTokenFile) === undefined,
     'caFile and keysTokenFile need keysUrl',
-  );
+  )
+  .superRefine(({ issuer, rules }, context) => {
+    const owners = SHARED_ISSUERS.get(issuer);
+    if (owners === undefined) return;
+    const message = `would let in anyone with an account at this issuer: add a subject, or one of the claims ${owners.join(', ')}`;
+    for (const [at, { claims = {}, subject }] of rules.entries()) {
+      if (subject === undefined && !owners.some((name) => Object.hasOwn(claims, name)))
+        context.addIssue({ code: 'custom', message, path: ['rules', at] });
+    }
+  });
 
 export const jwtSchema = z.strictObject({
   issuers: z

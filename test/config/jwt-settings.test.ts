@@ -37,6 +37,27 @@ test.for<readonly [string, object]>([
   });
 });
 
+test.each([
+  ['https://token.actions.githubusercontent.com', 'repository_id', 'job_workflow_ref'],
+  ['https://gitlab.com', 'namespace_id', 'project_visibility'],
+])('a rule for %s must say whose jobs it means', (issuer, own, common) => {
+  const loadRule = (rule: object) =>
+    load({
+      ...ISSUER,
+      issuer,
+      rules: [{ subject: 's' }, rule].map((one) => ({ token: 'web', ...one })),
+    });
+  expect(loadRule({ claims: { ref: 'main', [common]: 'a' } })).toMatchObject({
+    problems: [expect.stringMatching(`rules.1.*anyone.*${own}`)],
+  });
+  for (const rule of [
+    { claims: { ref: 'main', [own]: '74' } },
+    { claims: { sub: 's' } },
+    { claims: { ref: 'main' }, subject: 's' },
+  ])
+    expect(loadRule(rule)).toHaveProperty('config');
+});
+
 test('an issuer is listed once', () => {
   expect(load(ISSUER, ISSUER)).toMatchObject({ problems: [expect.stringContaining('twice')] });
 });
