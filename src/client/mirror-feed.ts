@@ -6,7 +6,7 @@
  * With `Prefer: progress`, a replica reports its newest revision every second.
  */
 import { Cutoff, pause } from './cutoff.ts';
-import { HistoryGone, SynodError, Unavailable } from './errors.ts';
+import { HistoryGone, NotAllowed, SynodError, Unavailable } from './errors.ts';
 import { serverEventsIn } from './event-stream.ts';
 import { Item } from './item.ts';
 import { objectOf } from './json.ts';
@@ -51,6 +51,7 @@ export class MirrorFeed {
   readonly #space: KeySpace;
   readonly #range: Range;
   readonly #readable: ReadablePart;
+  readonly #allowsPart: boolean;
   #revision = 0;
   #clusterId: unknown;
   /** The oldest sighting that the stream has not reached yet. */
@@ -59,7 +60,8 @@ export class MirrorFeed {
   #hasLoaded = false;
   #pageItems = PAGE_ITEMS;
 
-  constructor(requests: Requests, space: KeySpace, prefix: string) {
+  constructor(requests: Requests, space: KeySpace, prefix: string, allowsPart: boolean) {
+    this.#allowsPart = allowsPart;
     this.#requests = requests;
     this.#space = space;
     this.#range = space.range({ prefix });
@@ -104,6 +106,7 @@ export class MirrorFeed {
       const definesPart = atMs === undefined;
       atMs ??= performance.now();
       if (this.#readable.hasChanged(page.readable) && !definesPart) return undefined;
+      if (!this.#readable.isAll && !this.#allowsPart) throw partlyReadable();
       this.#revision = page.revision;
       for (const json of page.items) items.push(new Item(this.#space.relative(json)));
     }
@@ -201,6 +204,13 @@ function unlessInterrupted(error: unknown): undefined {
   if (error instanceof HistoryGone) return undefined;
   if (error instanceof SynodError && error.code === 'invalid_cursor') return undefined;
   throw error;
+}
+
+function partlyReadable(): NotAllowed {
+  const detail =
+    'the token may read only a part of the prefix: give it "read" on all of it, mirror a narrower ' +
+    'prefix, or pass `allowPartial: true`';
+  return new NotAllowed({ code: 'forbidden', detail, outcome: 'not_applied', retryable: false });
 }
 
 function neverWhole(): Unavailable {

@@ -12,7 +12,7 @@ import type { Item } from './item.ts';
 import type { KeySpace } from './key-space.ts';
 import { MirrorFeed, type Snapshot } from './mirror-feed.ts';
 import { type Key, Keyed, keyField } from './names.ts';
-import { CALL } from './options.ts';
+import { CALL, FLAG } from './options.ts';
 import { readOnly } from './read-only.ts';
 import type { CallOptions, Requests } from './requests.ts';
 import type { Decoded, InvalidValue } from './schema.ts';
@@ -31,6 +31,11 @@ export interface MirrorEvent<Value = Item> {
 
 /** `signal` and `timeoutMs` apply to the first read only. */
 export interface MirrorOptions<Value = Item> extends CallOptions {
+  /**
+   * Shows the keys that the token may read, even if it may not read the whole prefix. Otherwise the
+   * first read throws `NotAllowed`, and a mirror that loses the right stays at its last state.
+   */
+  readonly allowPartial?: boolean | undefined;
   /** Called after each revision that changed the prefix, but not for the first read. */
   readonly onChange?: ((event: MirrorEvent<Value>) => void) | undefined;
   /** Called when `isCurrent` changes, except by `close`. `error` says why it is false. */
@@ -62,7 +67,12 @@ type Entry<Value> = { readonly item: Item } & (
 /** A key and its new item, or `undefined` if it was deleted. */
 type Write = readonly [Keyed, Item | undefined];
 
-export const MIRROR: Kinds<MirrorOptions> = { onChange: FUNCTION, onStatus: FUNCTION, ...CALL };
+export const MIRROR: Kinds<MirrorOptions> = {
+  allowPartial: FLAG,
+  onChange: FUNCTION,
+  onStatus: FUNCTION,
+  ...CALL,
+};
 
 /** Long enough to notice a silent stream and to open another. */
 const CURRENT_MS = 5_000;
@@ -97,7 +107,8 @@ export class Mirror<Value = Item> implements Iterable<readonly [string, Value]>,
     options: JsonMirrorOptions<Value>,
   ): Promise<Mirror<Value>> {
     const { signal, timeoutMs } = options;
-    const feed = new MirrorFeed(source.requests, source.space, source.prefix);
+    const allowPartial = String(options.allowPartial) === 'true';
+    const feed = new MirrorFeed(source.requests, source.space, source.prefix, allowPartial);
     const snapshot = await feed.snapshot({ signal, timeoutMs });
     const mirror = new Mirror(source, feed, options);
     await mirror.#load(snapshot, undefined);
@@ -139,7 +150,7 @@ export class Mirror<Value = Item> implements Iterable<readonly [string, Value]>,
     );
   }
 
-  /** False if the token may read only a part of the prefix, so that keys may be missing. */
+  /** With `allowPartial`: false if the token may read only a part of the prefix, so that keys may be missing. */
   get isWhole(): boolean {
     return this.#isWhole;
   }

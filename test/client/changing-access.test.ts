@@ -1,6 +1,6 @@
 /** Mirrors, watches and waits for locks, while their token's rights and secret change. */
 import { expect, onTestFinished, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
+import { connect, NotAllowed } from '../../src/client/client.ts';
 import { eventually } from '../support/until.ts';
 import { startStore } from './store.ts';
 
@@ -41,7 +41,7 @@ test.each([
   ['are turned off', 'web/', undefined, 'pay/a,web/a,web/b'],
 ])('a mirror and a watch with `initial` follow rights that %s', async (_, before, after, keys) => {
   const { admin, store } = await start(before);
-  const mirror = await store.mirror('');
+  const mirror = await store.mirror('', { allowPartial: true });
   const watched = new Set<string>();
   const watch = store.watch({ prefix: '', initial: true });
   const watching = (async () => {
@@ -58,12 +58,32 @@ test.each([
   await Promise.all([store.close(), watching]);
 });
 
+test('a mirror refuses a prefix that its token may read only in part', async () => {
+  const { store } = await start('web/');
+  await expect(store.mirror('')).rejects.toThrow(NotAllowed);
+  await expect(store.json().mirror('')).rejects.toThrow('allowPartial');
+  expect((await store.namespace('web/').mirror('')).keys()).toEqual(['a']);
+  expect((await store.mirror('', { allowPartial: true })).isWhole).toBe(false);
+});
+
+test('a mirror keeps its last whole state while its token may read only a part', async () => {
+  const { admin, store } = await start('');
+  const mirror = await store.mirror('');
+  await admin.auth.tokenUpdate('app', { rules: rulesFor('web/') });
+  await eventually(() => mirror.error instanceof NotAllowed);
+  expect([mirror.keys().join(), mirror.isCurrent]).toEqual(['pay/a,web/a', false]);
+  await admin.auth.tokenUpdate('app', { rules: rulesFor('') });
+  await mirror.waitFor((await admin.put('pay/b', '1')).revision);
+  await eventually(() => mirror.isCurrent);
+  expect(mirror.keys().join()).toBe('pay/a,pay/b,web/a');
+});
+
 test('a mirror that waits for a valid value drops what it may no longer read, and no more', async () => {
   const { admin, store } = await start('');
   await admin.put('pay/b', '1');
   const told: string[] = [];
   const mirror = await store.json().mirror('', {
-    keepLastValid: true,
+    allowPartial: true,
     onInvalid: () => undefined,
     onChange: ({ changes }) => told.push(changes.map(({ key }) => key).join()),
   });

@@ -153,7 +153,12 @@ export class Follower {
     };
     for (;;) {
       try {
-        mirror = await client.mirror(prefix, { onChange: this.touch, onStatus });
+        // `read` refuses a part, in the CLI's own words.
+        mirror = await client.mirror(prefix, {
+          allowPartial: true,
+          onChange: this.touch,
+          onStatus,
+        });
         return mirror;
       } catch (error) {
         if (!(error instanceof SynodError && error.retryable)) throw error;
