@@ -227,7 +227,12 @@ const EDITED = `
   refuses
   on 10.0.0.1 cat /etc/synod/config.json > $own
   installs
-  sed -i s/warn/info/ $own
+  # A change that was undone is no edit.
+  sed -i s/warn/error/ $own
+  sed -i s/--config/--wrong/ synod-cluster/10.0.0.1/synod.service
+  installs 2>&1 | grep 'the change was undone'
+  sed -i s/--wrong/--config/ synod-cluster/10.0.0.1/synod.service
+  sed -i s/error/info/ $own
   installs
 
   # The script of 0.8.0 kept no record.
@@ -244,5 +249,5 @@ test('an edit of the installed configuration is not overwritten', ({ skip }) => 
   const why = whyNoMachines() ?? whyNoStandalone();
   skip(why !== undefined, why);
   const { stdout } = runOnMachines(temporaryFolder(), [EDITED], { count: 1, limitMs: LIMIT_MS });
-  expect(stdout).toMatch(/\ndebug$/);
+  expect(stdout).toMatch(/\ndebug\n$/);
 });
