@@ -19,7 +19,9 @@ async function loadedBy(synod: SynodCommand, ...words: readonly string[]) {
   const ended = await synod.run(words, { env: { NODE_OPTIONS: `--require ${hook}` } });
   expect(ended).toMatchObject({ status: 0, stderr: '' });
   const files = readFileSync(list, 'utf8').split('\n');
-  const packages = files.flatMap((file) => /node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(file)?.[1] ?? []);
+  const packages = files.flatMap(
+    (file) => /node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(file)?.[1] ?? [],
+  );
   const own = files.filter((file) => file.startsWith(path.resolve('dist')));
   const ownBytes = own.reduce((sum, file) => sum + statSync(file).size, 0);
   return { packages: [...new Set(packages)].toSorted(), ownFiles: own.length, ownBytes };

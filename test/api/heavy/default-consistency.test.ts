@@ -99,7 +99,7 @@ test('explicit reads, checks of tokens and health, backups and undo ask a quorum
     () => all('Snapshot', {}, ADMIN),
     () => status('/v1/snapshot'),
     () => status('/v1/backup/log?from=1'),
-    () => run(user, exportKeys, undefined, {}),
+    () => run(user, exportKeys, 'a', {}),
     () => run(user, undo, `${revision + 1}`, { dryRun: true }),
     () => run(user, rollback, 'a', { to: `${revision}` }),
   ]) {
