@@ -207,7 +207,11 @@ test.each([
   await call(own.port, 'PUT', '/v1/kv/a', { body: 'S3CRET' });
   await call(own.port, 'POST', '/v1/txn', { body, headers: JSON_BODY });
   await call(own.port, 'DELETE', '/v1/kv?prefix=&all');
-  expect((await log()).match(/S3CRET/g)).toHaveLength(3);
+  // A refused write makes no revision, and is in no history.
+  await settle(own.replica.store);
+  own.replica.timeMs += 1_000;
+  await call(own.port, 'PUT', '/v1/kv/a', { body: 'S3CRET', headers: { 'If-Match': '*' } });
+  expect((await log()).match(/S3CRET/g)).toHaveLength(4);
   await cut(own);
   expect(await log()).not.toContain('S3CRET');
   await settle(own.replica.store);

@@ -121,7 +121,10 @@ function viewOf({ caller: { rules }, context }: HttpExchange): LogView {
   const { store } = context.replica;
   if (store === undefined) return { rules, compactedMs: Infinity };
   const { oldestRevision, timeline } = store;
-  return { rules, compactedMs: oldestRevision > 0 ? timeline.madeByMs(oldestRevision) : undefined };
+  if (oldestRevision === 0) return { rules, compactedMs: undefined };
+  // Until the next revision, the log has only writes that were refused.
+  const beforeNextMs = timeline.madeByMs(oldestRevision + 1) - 1;
+  return { rules, compactedMs: Math.max(timeline.madeByMs(oldestRevision), beforeNextMs) };
 }
 
 function parseSlot(rest: string): Slot {
