@@ -173,3 +173,13 @@ export function fields(required: Kinds, optional: Kinds = {}): Check {
     }
   };
 }
+
+/** For a delete. A bound that is `undefined`, as from an unset variable, would widen its range. */
+export function checkBounds(call: string, range: unknown): void {
+  for (const [name, value] of Object.entries(isRecord(range) ? range : {})) {
+    if (value !== undefined || !/^(?:prefix|start|end)(?:64)?$/.test(name)) continue;
+    throw new TypeError(
+      `${call}: ${name} is undefined: give it a value, or leave it out to delete without that bound`,
+    );
+  }
+}

@@ -1,6 +1,7 @@
 /** The high-level API for keys, locks and leases, over a whole cluster or one namespace. */
 import {
   check,
+  checkBounds,
   checkOptions,
   FUNCTION,
   jsonOf,
@@ -352,13 +353,14 @@ export class Store {
   }
 
   /**
-   * Deletes all keys of the range, in one revision.
+   * Deletes all keys of the range, in one revision. A bound may be left out, but not `undefined`.
    *
    * @example
    * await store.deleteRange({ start: 'logs/2025', end: 'logs/2026' });
    */
   async deleteRange(range: Range, options: DeleteRangeOptions = {}): Promise<DeleteRangeDone> {
     const given = checkedRange('deleteRange', range, RANGE);
+    checkBounds('deleteRange', given);
     checkOptions('deleteRange', options, DELETE_RANGE);
     const json = await this.#deleteAll('deleteRange', given, options);
     const prev = deletedItemsIn(json);

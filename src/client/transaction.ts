@@ -1,6 +1,7 @@
 /** Transaction types, and their conversion to and from the API's JSON. */
 import {
   check,
+  checkBounds,
   checkOptions,
   KEY,
   kind,
@@ -229,6 +230,7 @@ function actionJson(action: Action, where: string, space: KeySpace): JsonObject 
   }
   const json = partJson(space.part(action));
   if (action.op !== 'deletePrefix' && action.op !== 'deleteRange') return json;
+  checkBounds(where, action);
   return { ...json, all: space.confirmAll(where, action, action.all) };
 }
 

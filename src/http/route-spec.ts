@@ -69,8 +69,9 @@ interface Described {
 }
 
 export type Parameter = Described &
+  /** A flag that `confirms` a risk is refused as `name=`, which an unset variable leaves. */
   (
-    | { readonly type: 'flag' }
+    | { readonly type: 'flag'; readonly confirms?: true }
     /** An integer parameter. `max` is a number, or the name of a limit in `HttpLimits`. */
     | { readonly type: 'whole'; readonly min: number; readonly max: number | keyof HttpLimits }
     | { readonly type: 'duration' }

@@ -56,6 +56,21 @@ test.each<[Call, string]>([
   [(s) => s.delete('a', { prefix: true }), 'unknown option "prefix"'],
   [(s) => s.deletePrefix(undefined, { all: true }), 'the prefix must be a string'],
   [(s) => s.deleteRange({ prefix: 'a', maxRevision: 3 }), 'unknown range option "maxRevision"'],
+  [(s) => s.deleteRange({ start: undefined, end: 'z' }), 'deleteRange: start is undefined'],
+  [(s) => s.deleteRange({ start: 'a', end: undefined }), 'deleteRange: end is undefined'],
+  [(s) => s.kv.deleteRange({ prefix: undefined, start: 'a' }), 'prefix is undefined'],
+  [
+    (s) => s.transaction({ then: [{ op: 'deleteRange', start: undefined, end: 'z' }] }),
+    'then[0]: start is undefined',
+  ],
+  [
+    (s) => s.kv.txn({ then: [], else: [{ op: 'deleteRange', start: 'a', end64: undefined }] }),
+    'else[0]: end64 is undefined',
+  ],
+  [
+    (s) => s.transaction({ then: [{ op: 'deletePrefix', prefix: undefined, all: true }] }),
+    'then[0]: prefix is undefined',
+  ],
   [(s) => s.increment('a', { ifRevision: 1 }), 'the amount must be a number'],
   [(s) => s.compact(), 'the revision must be a whole number'],
   [(s) => s.transaction({ compare: [], then: [PUT] }), 'unknown field "compare"; use if'],

@@ -296,7 +296,11 @@ describe('delete', () => {
     for (const key of ['a1', 'a2', 'b1']) await put(key, '');
     expect(json(await send('DELETE', '/v1/kv?prefix=a'))).toEqual({ deleted: 2, revision: 4 });
     expect(json(await send('DELETE', '/v1/kv?prefix=a'))).toEqual({ deleted: 0, revision: 4 });
-    expect((await send('DELETE', '/v1/kv?prefix=')).status).toBe(400);
+    for (const query of ['prefix=', 'prefix=&all=', 'start=&all='])
+      expect((await send('DELETE', `/v1/kv?${query}`)).status).toBe(400);
+    expect(json(await send('DELETE', '/v1/kv?start=&end=b&all=true'))).toMatchObject({
+      deleted: 0,
+    });
     expect(json(await send('DELETE', '/v1/kv?prefix=&all'))).toEqual({ deleted: 1, revision: 5 });
   });
 

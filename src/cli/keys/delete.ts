@@ -30,10 +30,10 @@ const STEP_GROWTH = 1.1;
 
 export async function del(call: Call<DeleteOptions>): Promise<void> {
   const { args, options } = call;
-  const { end, prefix, start } = options;
-  const flag = (['all', 'prefix', 'start', 'end'] as const).find(
+  const bounds = (['prefix', 'start', 'end'] as const).filter(
     (name) => options[name] !== undefined,
   );
+  const flag = options.all === undefined ? bounds[0] : 'all';
   if (flag !== undefined) {
     if (args.length > 0) throw new UsageError(`give keys or --${flag}, not both`);
     refuseBeside(options, 'key64', [flag]);
@@ -41,7 +41,8 @@ export async function del(call: Call<DeleteOptions>): Promise<void> {
       throw new UsageError(`a condition needs a single key; --${flag} has none`);
     }
     refuseBeside(options, 'all', ['prefix', 'start', 'end']);
-    return deleteRange(call, flag === 'all' ? { prefix: '' } : { prefix, start, end });
+    const range = Object.fromEntries(bounds.map((name) => [name, options[name]]));
+    return deleteRange(call, flag === 'all' ? { prefix: '' } : range);
   }
   if (args.length === 0) throw new UsageError('the key is missing: give KEY..., or --prefix P');
   return args.length === 1 ? deleteOne(call, args[0] ?? '') : deleteSeveral(call);

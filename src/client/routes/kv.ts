@@ -1,6 +1,8 @@
 /** `client.kv`: low-level key requests that return the API's raw JSON. */
 import {
   argument,
+  type Check,
+  checkBounds,
   isBytes,
   KEY,
   kind,
@@ -341,6 +343,10 @@ const BOUNDS = ['prefix', 'start', 'end'] as const;
 const THE_KEY = argument('the key', KEY);
 const RANGE = { prefix: KEY, start: KEY, end: KEY };
 const SELECTED = options({ ...SELECTION, ...RANGE }, 'range option');
+const DELETED: Check = (call, range) => {
+  options(RANGE, 'range option')(call, range);
+  checkBounds(call, range);
+};
 const LISTED = [SELECTED, options({ delimiter: TEXT, withCount: FLAG, ...PAGE, ...READ_AT })];
 const PUT = {
   ttl: DURATION,
@@ -442,7 +448,7 @@ export const KV = {
     },
   ),
   deleteRange: route(
-    [options(RANGE, 'range option'), options({ ...DELETE_RANGE, ...TRACED })],
+    [DELETED, options({ ...DELETE_RANGE, ...TRACED })],
     (range: KeyRange, options: DeleteRangeOptions & TracedOptions = {}) => {
       const query = { ...rangeQuery(range), all: options.all, prev: options.prev };
       const request = writeRequest('DELETE', KEYS, options, { query });

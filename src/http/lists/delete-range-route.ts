@@ -39,6 +39,7 @@ export const DELETE_RANGE = {
     ...RANGE_PARAMETERS,
     all: {
       type: 'flag',
+      confirms: true,
       description: 'Required with an empty `prefix` or `start`, which matches every key.',
     },
     prev: {

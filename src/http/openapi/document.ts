@@ -177,7 +177,7 @@ export function parametersOf(
     in: 'query' as const,
     required: parameter.required === true,
     description: parameter.description,
-    ...(parameter.type === 'flag' ? { allowEmptyValue: true } : {}),
+    ...(parameter.type === 'flag' && !parameter.confirms ? { allowEmptyValue: true } : {}),
     ...(parameter.type === 'choices' ? { explode: false } : {}),
     schema: schemaOf(parameter, limits),
   }));

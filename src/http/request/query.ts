@@ -201,6 +201,10 @@ export function parseQuery<Table extends Parameters>(
         extra: { parameter: name },
       });
     }
+    const parameter = table[name];
+    if (value === '' && equals !== -1 && parameter?.type === 'flag' && parameter.confirms) {
+      throw invalid(name, `is empty: to confirm, write ${name}=true, or ${name} without "="`);
+    }
     values.set(name, value);
   }
   return new Query(values, table, limits);

@@ -52,7 +52,11 @@ export const UNDO_PLAN = {
     from: { ...REVISION, description: 'The first revision to undo. Required.' },
     to: { ...REVISION, description: 'The last revision to undo; by default, `from`.' },
     deletes: { type: 'flag', description: 'Undoes only the deletes among these changes.' },
-    overwriteLeased: { type: 'flag', description: 'Also reverts keys that a lease holds now.' },
+    overwriteLeased: {
+      type: 'flag',
+      confirms: true,
+      description: 'Also reverts keys that a lease holds now.',
+    },
     ...RANGE_PARAMETERS,
   },
   headers: [],
