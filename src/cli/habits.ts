@@ -46,6 +46,8 @@ const OPTIONS: readonly (readonly [theirs: RegExp, ours: string])[] = [
   [/^--count-only$/, '--count'],
   [/^(?:-w=?|--write-out=)json$/, '--json'],
 ];
+/** Commands that take a prefix in place of a key, but as the value of the option. */
+const KEY_OR_PREFIX = ['get', 'del', 'watch', 'history'];
 const KEYS_ONLY = ['--keys-only', '-keys'];
 
 /** Adds the command that was meant to `error`, if the words translate to a valid command line. */
@@ -109,9 +111,9 @@ function translate([first = '', ...others]: readonly string[]): readonly string[
     const kept = rest.filter((word) => word !== '--prefix' && !KEYS_ONLY.includes(word));
     return ['ls', ...kept.map((word) => word.replace(/\*$/, ''))];
   }
-  // `del` and `watch` take the prefix as the value of the option.
   const [key = '-', flag, ...more] = rest;
-  return flag === '--prefix' && !key.startsWith('-') ? [name, flag, key, ...more] : [name, ...rest];
+  const meansPrefix = KEY_OR_PREFIX.includes(name) && flag === '--prefix' && more[0] !== '';
+  return meansPrefix && !key.startsWith('-') ? [name, flag, key, ...more] : [name, ...rest];
 }
 
 function rewrite(words: string[], [theirs, ours]: readonly [string, string]): string[] {

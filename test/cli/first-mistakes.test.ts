@@ -118,3 +118,15 @@ test.each([
 ])('synod %s gets no suggestion', async (line) =>
   expect((await typed(line)).stderr).not.toContain('try:'),
 );
+
+test.each([
+  ["apply x.json --prefix '' --prune", 'every key of the cluster:  --all'],
+  ["del dir/ --prefix '' --yes", 'every key of the cluster:  --all'],
+  ['apply conf/ --prefix --prune', 'if a variable stands between them, it is empty'],
+  ['diff conf/ --prefix --prune', 'if a variable stands between them, it is empty'],
+  ['undo 2 --prefix --yes', 'if a variable stands between them, it is empty'],
+])('synod %s does not take its argument for the prefix', async (line, hint) => {
+  const { stderr } = await typed(line);
+  expect(stderr).toContain(hint);
+  expect(stderr).not.toContain('try:');
+});

@@ -148,7 +148,7 @@ class WordReader {
     if (!HELP.includes(value) && this.#find(flagOf(value).name) === undefined) return value;
     return this.#refuse(
       `${flag} needs a value, but the option ${value} follows`,
-      `if that is the value, write  ${flag}=${value}`,
+      `if a variable stands between them, it is empty; if that is the value, write  ${flag}=${value}`,
     );
   }
 
