@@ -63,17 +63,39 @@ export function tokenFor({ rules }: IssuerSettings, claims: Fields): string | un
     ?.token;
 }
 
-/** For the log: names the first claim that keeps a rule for this subject from matching. */
+/** For the log: names the first claim that keeps the closest rule for this subject from matching. */
 export function whyNoRule({ rules }: IssuerSettings, all: Fields): string {
   const { sub: subject } = all;
-  const at = rules.findIndex((rule) => (rule.subject ?? subject) === subject);
-  const wanted = Object.entries(rules[at]?.claims ?? {});
-  const [name, value] = wanted.find((claim) => !has(all, Object.fromEntries([claim]))) ?? [];
-  if (name === undefined) return 'no rule matches';
+  const misses = rules.flatMap(({ claims = {}, subject: wanted = subject }, at) => {
+    const wrong = Object.entries(claims).filter(([name, value]) => !has(all, { [name]: value }));
+    const [first] = wrong;
+    if (wanted !== subject || first === undefined) return [];
+    const isPresent = wrong.every(([name]) => Object.hasOwn(all, name));
+    return { at, first, isPresent, needsLists: has(all, withLists(claims, all)) };
+  });
+  const miss =
+    misses.find(({ needsLists }) => needsLists) ??
+    misses.find(({ isPresent }) => isPresent) ??
+    misses[0];
+  if (miss === undefined) return 'no rule matches';
+  const [name, value] = miss.first;
   const found = Object.hasOwn(all, name) ? JSON.stringify(all[name]) : 'missing';
-  const isMember = Array.isArray(all[name]) && all[name].includes(value);
-  const advice = isMember ? `: to match a member, write ${JSON.stringify([value])}` : '';
-  return `no rule matches; for rule ${at + 1}, the claim ${quoted(name)} is ${found.slice(0, QUOTED_CHARS)}${advice}`;
+  const listed = withLists({ [name]: value }, all);
+  const advice = has(all, listed)
+    ? `: to match a member, write ${JSON.stringify(listed[name])}`
+    : '';
+  return `no rule matches; for rule ${miss.at + 1}, the claim ${quoted(name)} is ${found.slice(0, QUOTED_CHARS)}${advice}`;
+}
+
+/** Rewrites a rule's single values as lists, wherever the JWT has a list. */
+function withLists(wanted: WantedClaims, claims: unknown): WantedClaims {
+  const entries = Object.entries(wanted).map(([name, value]): [string, WantedClaims[string]] => {
+    const claim = isObject(claims) ? claims[name] : undefined;
+    if (Array.isArray(value)) return [name, value];
+    if (typeof value === 'object') return [name, withLists(value, claim)];
+    return [name, Array.isArray(claim) ? [value] : value];
+  });
+  return Object.fromEntries(entries);
 }
 
 /** A value from a JWT, made safe for the log. Anybody may have written it. */

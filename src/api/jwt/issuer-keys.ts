@@ -59,6 +59,12 @@ export class IssuerKeys {
     return this.#keys.filter((key) => key.algorithms.includes(algorithm) && fitsId(key));
   }
 
+  /** Whether the key that a JWT names is loaded, but only for other algorithms. */
+  forbidsAlgorithm({ algorithm, keyId }: Claims): boolean {
+    const named = this.#keys.filter(({ id }) => id !== undefined && id === keyId);
+    return named.length > 0 && !named.some(({ algorithms }) => algorithms.includes(algorithm));
+  }
+
   /** Asks for a load. Calls `done` after it if it is running and likely to succeed, else now. */
   want(done: () => void = () => undefined): void {
     this.#isWanted = true;

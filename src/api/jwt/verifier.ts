@@ -114,6 +114,9 @@ export class JwtVerifier implements Jwts {
   #entryOf(hash: string, text: string): Entry {
     const claims = readClaims(text);
     if (typeof claims === 'string') return { hash, text, ...malformed(claims) };
+    // Like a wrong signature, this may be the only sign that the issuer has replaced a key.
+    const named = this.#issuers.get(claims.issuer);
+    if (named?.forbidsAlgorithm(claims) === true) named.want();
     const seenAtMs = this.#options.clock.nowMs();
     const evidence = {
       claims,
@@ -172,6 +175,8 @@ export class JwtVerifier implements Jwts {
     const issuer = this.#issuers.get(claims.issuer);
     if (issuer === undefined) return refused(`the issuer ${quoted(claims.issuer)} is not trusted`);
     const { audience } = issuer.settings;
+    if (audiences.length === 0)
+      return refused(`its audience is missing: it must be ${quoted(audience)}`);
     if (!audiences.includes(audience))
       return refused(`its audience is ${quoted(audiences[0])}, not ${quoted(audience)}`);
     const keys = issuer.candidatesFor(claims);
@@ -183,8 +188,10 @@ export class JwtVerifier implements Jwts {
     if (keys.some(({ text }) => !tried.has(text))) return NO_TURN_YET;
     if (keys.length > 0) return refused('its signature is wrong');
     // An issuer may sign with a key as soon as it publishes it.
-    if (issuer.loadedAtMs < seenAtMs) return NO_KEY_YET;
+    if (issuer.loadedAtMs < seenAtMs && !issuer.forbidsAlgorithm(claims)) return NO_KEY_YET;
     if (signed !== undefined) return refused('the issuer has withdrawn its key');
+    if (keyId === undefined)
+      return refused(`it has no "kid", and the issuer has no key for ${algorithm}`);
     return refused(`the issuer has no key ${quoted(keyId)} for ${algorithm}`);
   }
 

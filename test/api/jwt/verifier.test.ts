@@ -1,5 +1,5 @@
 /** Rules, times, the rotation of keys, and floods. */
-import { webcrypto } from 'node:crypto';
+import { generateKeyPairSync, webcrypto } from 'node:crypto';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { COOLDOWN_MS, REFRESH_MS } from '../../../src/api/jwt/issuer-keys.ts';
 import { MAX_WAITING_SIGNATURES } from '../../../src/api/jwt/signature-queue.ts';
@@ -235,5 +235,48 @@ test('a JWT that was saved with its quotes is refused with that reason', () => {
   const { key, verifier } = trustedIssuer();
   expect(verifier.find(`"${key.sign()}"`)?.judge()).toMatchObject({
     why: expect.stringContaining('in quotes'),
+  });
+});
+
+test('the log names the rule that comes closest', async () => {
+  const { judge, key } = trustedIssuer({
+    rules: [
+      { claims: { groups: ['ops'] }, token: 'group' },
+      { claims: { team: 'ops' }, token: 'team' },
+      { claims: { realm: { roles: 'admin' } }, token: 'nested' },
+    ],
+  });
+  for (const [claims, why] of [
+    [{ team: ['ops'] }, 'rule 2, the claim "team" is ["ops"]: to match a member, write ["ops"]'],
+    [{ groups: ['dev'], team: ['ops'] }, 'rule 2, the claim "team"'],
+    [{ team: 'dev' }, 'rule 2, the claim "team" is "dev"'],
+    [{ realm: { roles: ['admin'] } }, 'to match a member, write {"roles":["admin"]}'],
+  ] as const)
+    expect(await judge(key.sign(claims))).toMatchObject({ why: expect.stringContaining(why) });
+});
+
+test('a known key with another algorithm is refused at once, until the issuer allows it', async () => {
+  const { issuer, judge, key, time, verifier } = trustedIssuer();
+  await judge(key.sign());
+  time.ms += 1;
+  const rsa = new SigningKey(key.id, generateKeyPairSync('rsa', { modulusLength: 2048 }));
+  const jwt = rsa.sign();
+  expect(await judge(jwt)).toEqual({
+    type: 'refused',
+    why: 'the issuer has no key "first" for RS256',
+  });
+  issuer.published = jwksOf(rsa);
+  time.ms += COOLDOWN_MS;
+  verifier.review();
+  await eventually(async () => (await judge(jwt)).type === 'accepted');
+});
+
+test('the log says that a JWT names no key or no audience', async () => {
+  const { judge, key } = trustedIssuer();
+  expect(await judge(key.sign({}, { kid: undefined, alg: 'ES384' }))).toMatchObject({
+    why: 'it has no "kid", and the issuer has no key for ES384',
+  });
+  expect(await judge(key.sign({ aud: undefined }))).toMatchObject({
+    why: 'its audience is missing: it must be "synod"',
   });
 });
