@@ -205,7 +205,7 @@ export function addKeyCommands(program: StrictCommand): void {
       summary: 'write keys from "export", etcd or Consul',
       description:
         'FILE is from "synod export", "consul kv export" or "etcdctl get -w json". Keys that differ ' +
-        'are replaced, unless they have a lease: the exit status is then 4. From a running etcd or Consul, ' +
+        'are replaced, unless they have a lease, or a TTL that the file lacks: the exit status is then 4. From a running etcd or Consul, ' +
         'a repeated import writes what differs and deletes the copies of deleted keys. It leaves ' +
         'alone what Synod clients wrote.',
       examples: [
@@ -223,6 +223,7 @@ export function addKeyCommands(program: StrictCommand): void {
     .option('--from-consul <url>', 'copy the keys of a running Consul')
     .option('--prefix <prefix>', 'copy only the keys that begin with this')
     .option('--overwrite', 'replace values that Synod clients wrote')
+    .option('--allow-empty', 'delete the copies even if Consul shows no keys at all')
     .option('--skip-too-large', 'leave out keys and values that Synod cannot hold')
     .option('--keep-revision', "do not raise the revision above etcd's, which discards the history")
     .option('-y, --yes', 'do not ask before deleting copies or history')

@@ -70,6 +70,10 @@ describe('import reads an export', () => {
       ),
     ],
     ['as a page of the API', `{"revision":1,"items":[${LINES.join(',')}],"next":null}`],
+    [
+      'as all pages of a list',
+      `{"items":[${LINES[0]}],"prefixes":[],"next":"a"}\n{"items":[${LINES.slice(1).join(',')}],"prefixes":[],"next":null}`,
+    ],
   ])('%s', async (_, content) => expect(await read(content)).toEqual(PUTS));
 
   test('in pieces of any size', async () => {
@@ -192,6 +196,8 @@ test.each(
       'line 7: this key is written as Synod exports it, but the one in line 2 as Consul',
     ],
     ['{"items":[],\n"ttl":"5s"}', 'line 2: unknown field "ttl"'],
+    ['{"items":[],\n"next":"a"}', 'line 2: the list has more keys than the file'],
+    ['{"items":[],\n"prefixes":["a/"]}', 'line 2: the list leaves out the keys'],
     [LEASED, 'line 2: this key ends with lease 7587869165307471621 of etcd'],
     [range([ONE, ONE], ',"more":true'), 'line 2: etcd has more keys than the file'],
     [range([kv('YQ=='), kv('Yg==')]), '--keys-only'],

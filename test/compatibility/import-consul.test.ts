@@ -99,6 +99,7 @@ test('copies keys and flags from Consul, and catches up', async ({ skip }) => {
 
   // The anonymous token sees no key, which must not look like a reason to delete all copies.
   expect((await copyWith('anonymous', '--yes')).status).toBe(4);
+  expect((await copyWith('anonymous', '--yes', '--allow-empty')).status).toBe(4);
   const Rules = 'key_prefix "app/" { policy = "read" } key "app/lock" { policy = "deny" }';
   await send('PUT', 'acl/policy', JSON.stringify({ Name: 'part', Rules }));
   const SecretID = TOKEN.replace('1', '8');
@@ -113,4 +114,8 @@ test('copies keys and flags from Consul, and catches up', async ({ skip }) => {
   await send('PUT', 'kv/app/?flags=1');
   expect((await copyWith(TOKEN)).stdout).toMatch(/^2 written\t1 deleted\t1 unchanged\t0 leases/);
   expect(Object.keys(await textsOf(store, ''))).toEqual(['app/', 'app/世界 ?#%', 'other']);
+
+  await send('DELETE', 'kv/?recurse');
+  expect((await copyWith(TOKEN, '--yes')).status).toBe(4);
+  expect((await copyWith(TOKEN, '--yes', '--allow-empty')).stdout).toMatch(/^0 written\t3 deleted/);
 });

@@ -1,6 +1,6 @@
 /** A command does what it says, or fails: it does not widen, skip or expose anything by itself. */
 /* oxlint-disable no-thenable -- the name is the API's */
-import { execFile } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -15,6 +15,7 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 import { MAIN, SynodCommand } from './synod-command.ts';
 
 const ADMIN = 'the-secret-of-the-admin';
+const FAILED = 'synod export failed here, so this file is incomplete\n';
 const KEYS = { 'billing/rate': '19', 'shop/theme': 'dark' };
 
 /** `run` splits its line at spaces, and `""` is an empty word. */
@@ -66,6 +67,12 @@ test.each([
   const stderr = expect.stringMatching(/^synod: .*(is empty|--all)/);
   expect(await run(line)).toEqual({ status: 2, stdout: '', stderr });
   expect(await textsOf(store, '')).toEqual(KEYS);
+});
+
+test('a bound that is left out of a delete is open', async () => {
+  const { run, store } = await setUp();
+  await run('del --end c --yes');
+  expect(await textsOf(store, '')).toEqual({ 'shop/theme': 'dark' });
 });
 
 test('--all stands for every key', async () => {
@@ -139,7 +146,7 @@ test.each([1, 1_040_000])(
     const proxy = await interpose(url, (asked) =>
       register(asked === '/readyz' ? '' : `${(requests += 1)}`),
     );
-    const stderr = expect.stringMatching(/has a lease: live\n(?:.*\n)?synod: incomplete/);
+    const stderr = expect.stringMatching(/has a lease or a TTL: live\n(?:.*\n)?synod: incomplete/);
     expect(await run(`import keys --endpoints ${proxy}`)).toEqual({
       status: 4,
       stdout: '1 key\timported\n',
@@ -156,10 +163,82 @@ test.each([1, 1_040_000])(
   },
 );
 
-test('import deletes no copy when Consul says that it has hidden keys', async () => {
+test('import replaces a key that has a TTL only by a line with a TTL', async () => {
+  const { run, store, url, write } = await setUp();
+  write('plain', '{"key":"s","value":"old"}');
+  write('timed', '{"key":"s","value":"old","ttl":"60s"}');
+  let requests = 0;
+  const register = beforeFirst('3', () => store.put('s', 'session', { ttlMs: 3_600_000 }));
+  const proxy = await interpose(url, (asked) =>
+    register(asked === '/readyz' ? '' : `${(requests += 1)}`),
+  );
+  // The key gets its TTL after the first import has read it.
+  for (const line of [`import plain --endpoints ${proxy}`, 'import plain']) {
+    expect(await run(line)).toMatchObject({ status: 4, stderr: expect.stringContaining('TTL: s') });
+    expect((await store.get('s'))?.text).toBe('session');
+  }
+  expect(await run('import timed')).toMatchObject({ status: 0 });
+  expect(await run('import plain')).toMatchObject({ status: 0 });
+  expect(await store.get('s')).toMatchObject({ text: 'old', ttlMs: expect.any(Number) });
+});
+
+test('what a failed or killed export leaves is refused', async () => {
+  const { cwd, run, store, url, write } = await setUp();
+  for (let at = 0; at < 6; at += 1) await store.put(`e/${at}`, 'x'.repeat(1_000_000));
+  const stalling = () => {
+    let pages = 0;
+    return interpose(url, (asked) =>
+      asked === '/v1/kv' && (pages += 1) > 1 ? new Promise(() => undefined) : Promise.resolve(),
+    );
+  };
+  const failed = await run(`export e/ --timeout 2s --endpoints ${await stalling()}`);
+  expect([failed.status, failed.stdout.slice(0, 12)]).toEqual([5, '{"key":"e/0"']);
+  write('cut.ndjson', failed.stdout);
+  write('none.json', (await run('export e/ --revision 99')).stdout);
+  for (const line of [
+    'import cut.ndjson',
+    'apply cut.ndjson --prefix e/ --prune',
+    'diff none.json --prefix e/',
+  ])
+    expect(await run(line)).toMatchObject({
+      stdout: '',
+      stderr: expect.stringContaining('the export that wrote this file failed'),
+    });
+
+  const words = [MAIN, 'export', 'e/', '--token-file=admin', `--endpoints=${await stalling()}`];
+  const child = spawn(process.execPath, words, { cwd });
+  let written = '';
+  child.stdout.on('data', (chunk: Buffer) => {
+    written += chunk.toString();
+    if (written.length >= failed.stdout.length - FAILED.length - 2) child.kill('SIGKILL');
+  });
+  await once(child, 'close');
+  write('killed.ndjson', written);
+  expect(await run('apply killed.ndjson --prefix e/ --prune')).toMatchObject({
+    status: 1,
+    stdout: '',
+  });
+  expect(await store.count('e/')).toBe(6);
+});
+
+test('one page of a list is no export', async () => {
+  const { run, store, write } = await setUp();
+  expect(await run('export --curl')).toMatchObject({ status: 2, stdout: '' });
+  write('page.json', JSON.stringify(await store.kv.range({ prefix: '' }, { limit: 1 })));
+  const stderr = expect.stringContaining('the list has more keys than the file');
+  for (const line of ['import page.json', 'apply page.json --all --prune'])
+    expect(await run(line)).toEqual({ status: 1, stdout: '', stderr });
+});
+
+test('import deletes no copy when Consul says that it has hidden keys, or shows none', async () => {
   const { run, store } = await setUp();
   let hides = false;
+  let isEmpty = false;
   const consul = createServer(({ url }, response) => {
+    if (isEmpty && url?.startsWith('/v1/kv')) {
+      response.writeHead(404, { 'x-consul-index': '8' }).end();
+      return;
+    }
     const entries = ['c/a', ...(hides ? [] : ['c/b'])].map((Key) => ({
       Key,
       Value: 'MQ==',
@@ -178,7 +257,12 @@ test('import deletes no copy when Consul says that it has hidden keys', async ()
   expect(await run(line)).toMatchObject({ status: 0 });
   hides = true;
   expect(await run(line)).toMatchObject({ status: 4, stderr: expect.stringContaining('"c/b"') });
+  isEmpty = true;
+  const stderr = expect.stringContaining('--allow-empty');
+  expect(await run(line)).toMatchObject({ status: 4, stderr });
   expect(await textsOf(store, 'c/')).toEqual({ 'c/a': '1', 'c/b': '1' });
+  expect(await run(`${line} --allow-empty`)).toMatchObject({ status: 0 });
+  expect(await textsOf(store, '')).toEqual(KEYS);
 });
 
 test('a token for a part of the keys exports only a prefix that it reads in full', async () => {
@@ -187,8 +271,9 @@ test('a token for a part of the keys exports only a prefix that it reads in full
   await turnOn(replica);
   write('admin', textOf('shop'));
   const stderr = expect.stringContaining('may read only a part');
-  for (const line of ['export', 'export s', 'render --all --format json'])
-    expect(await run(line)).toEqual({ status: 7, stdout: '', stderr });
+  for (const line of ['export', 'export s'])
+    expect(await run(line)).toEqual({ status: 7, stdout: FAILED, stderr });
+  expect(await run('render --all --format json')).toEqual({ status: 7, stdout: '', stderr });
   expect(await run('export shop/')).toMatchObject({ status: 0 });
   for (const line of ['ls', 'ls --count', 'get --prefix s'])
     expect(await run(line)).toMatchObject({

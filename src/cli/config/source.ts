@@ -8,6 +8,7 @@ import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { printable } from '../../process/terminal-text.ts';
 import { readInput } from '../input.ts';
 import { ImportFile } from '../keys/import-file.ts';
+import { FAILED_EXPORT } from '../keys/import-json.ts';
 import type { Output } from '../output.ts';
 import { type Entry, refusedAt, refuseRepeated } from './entry.ts';
 import { envEntries } from './env-file.ts';
@@ -113,7 +114,7 @@ function inFolder(folder: string, options: SourceOptions, out: Output): Source {
 
 /** Exports of Synod, Consul and etcd are often saved as `.json`. */
 function isExport(text: string): boolean {
-  if (/^\s*\[/.test(text)) return true;
+  if (/^\s*\[/.test(text) || text.startsWith(FAILED_EXPORT)) return true;
   return [text, text.trimStart().split('\n', 1)[0] ?? ''].some((part) => {
     try {
       const json: unknown = JSON.parse(part);
@@ -121,6 +122,7 @@ function isExport(text: string): boolean {
       return (
         (typeof json['createRevision'] === 'number' && 'value' in json) ||
         (('key' in json || 'key64' in json) && 'value' in json && 'encoding' in json) ||
+        (Array.isArray(json['items']) && 'revision' in json && 'next' in json) ||
         (isObject(json['header']) && 'cluster_id' in json['header'])
       );
     } catch {

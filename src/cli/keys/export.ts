@@ -4,6 +4,7 @@ import { UsageError } from '../../process/exit-status.ts';
 import { needWholeOutput } from '../../process/lost-output.ts';
 import type { SavedKeys } from '../backup/saved-keys.ts';
 import { orFromBackup } from './from-backup.ts';
+import { FAILED_EXPORT } from './import-json.ts';
 import { noteWildcard } from './meant-prefix.ts';
 import { whole } from './partial-lists.ts';
 import type { Call } from '../command-tree.ts';
@@ -14,7 +15,17 @@ export interface ExportOptions {
   readonly revision?: string;
 }
 
-export const exportKeys = orFromBackup(printKeys);
+export async function exportKeys(call: Call<ExportOptions>): Promise<void> {
+  const { isCurl, out } = call.session;
+  if (isCurl)
+    throw new UsageError('--curl shows one request, and an export needs one for each page');
+  try {
+    await orFromBackup(printKeys)(call);
+  } catch (error) {
+    if (!(error instanceof UsageError) && !out.isTerminal) out.line(FAILED_EXPORT);
+    throw error;
+  }
+}
 
 async function printKeys(
   { args, options, session }: Call<ExportOptions>,
@@ -26,7 +37,7 @@ async function printKeys(
   const revision =
     options.revision === undefined ? undefined : parseWhole('--revision', options.revision);
   needWholeOutput('the export is incomplete: do not import what was written');
-  if (!session.isCurl) out.makePrivate();
+  out.makePrivate();
   const progress = new Progress(out, { unit: 'keys' });
   let keys = 0;
   let at = 0;
@@ -37,13 +48,21 @@ async function printKeys(
         whole(KV.range({ prefix }, { revision, consistency: 'linearizable', ...call }), prefix),
       ),
     );
-  for await (const page of pages) {
-    const { items } = page;
-    await out.bytes(items.map((item) => `${JSON.stringify(item)}\n`).join(''));
-    keys += items.length;
-    at = page.revision;
-    // Skip the progress line on a terminal, where the printed keys already show progress.
-    if (!out.isTerminal) progress.at(keys);
+  // The last line stays unfinished until the end, so that a killed export does not look whole.
+  let lineEnd = '';
+  try {
+    for await (const page of pages) {
+      const { items } = page;
+      const text = lineEnd + items.map((item) => `${JSON.stringify(item)}\n`).join('');
+      lineEnd = text.slice(-'}\n'.length);
+      await out.bytes(text.slice(0, -'}\n'.length));
+      keys += items.length;
+      at = page.revision;
+      // Skip the progress line on a terminal, where the printed keys already show progress.
+      if (!out.isTerminal) progress.at(keys);
+    }
+  } finally {
+    await out.bytes(lineEnd);
   }
   if (!out.isTerminal) progress.end();
   out.note(`${keyCount(keys)}, as of revision ${at}`);

@@ -32,6 +32,8 @@ export interface ImportedKey {
 /** How to import etcd keys that have a lease: skip them, keep them, or set this TTL in ms. */
 export type Leased = 'skip' | 'keep' | number;
 
+const ALL_KEYS = 'get all of them:  synod export PREFIX';
+
 /** A single-use reader for one export file. */
 export class ImportFile {
   readonly #leased: Leased | undefined;
@@ -43,7 +45,8 @@ export class ImportFile {
   #keys = 0;
   /** Set if the last etcd response in the file says that more keys remain. */
   #unfinished: Located | undefined;
-  #hasNextPage = false;
+  /** Set if the last page of Synod's API in the file says so. */
+  #nextPage: Located | undefined;
 
   constructor(leased?: Leased) {
     this.#leased = leased;
@@ -74,7 +77,12 @@ export class ImportFile {
     const { json } = value;
     if (!isObject(json) || 'key' in json || 'key64' in json) return { list: value };
     if ('items' in json) {
-      this.#hasNextPage = typeof checked(value, FIELDS.page)['next'] === 'string';
+      const { next, prefixes } = checked(value, FIELDS.page);
+      if (Array.isArray(prefixes) && prefixes.length > 0) {
+        const problem = 'the list leaves out the keys below its "prefixes"';
+        throw refusal(inside(value, 'prefixes'), problem, [ALL_KEYS]);
+      }
+      this.#nextPage = typeof next === 'string' ? inside(value, 'next') : undefined;
       return { list: inside(value, 'items') };
     }
     if (!('kvs' in json || 'header' in json)) return { list: value };
@@ -133,6 +141,12 @@ export class ImportFile {
         'export them without --limit; to import only these, remove "more"',
       ]);
     }
+    if (this.#nextPage !== undefined) {
+      throw refusal(this.#nextPage, 'the list has more keys than the file', [
+        ALL_KEYS,
+        'to import only these, remove "next"',
+      ]);
+    }
     // Detect a `--keys-only` export. One key is not enough evidence: etcd omits empty values.
     if (this.#first !== undefined && this.#keys > 1 && !this.#hasValue) {
       throw refusal(this.#first.place, 'no key has a value, as after "etcdctl get --keys-only"', [
@@ -141,7 +155,6 @@ export class ImportFile {
     }
     if (this.#keys === 1 && !this.#hasValue)
       this.#notes.add('the key has no value, so it is empty');
-    if (this.#hasNextPage) this.#notes.add('the file is one page of a list, and more keys follow');
     if (this.#leased === 'skip') this.#notes.add(`left out for their leases: ${this.#leasedKeys}`);
     else if (this.#leased !== undefined && this.#leasedKeys === 0) {
       this.#notes.add('--leased has no effect: no key has an etcd lease');

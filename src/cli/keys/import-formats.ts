@@ -67,7 +67,7 @@ export const FIELDS = {
     count: WHOLE,
   },
   /** A page of a listing from Synod's API. */
-  page: { items: LIST, revision: WHOLE, next: TEXT, count: WHOLE },
+  page: { items: LIST, revision: WHOLE, prefixes: LIST, next: TEXT, count: WHOLE },
 } as const satisfies Readonly<Record<string, Fields>>;
 
 export type Format = 'Synod' | 'Consul' | 'etcd';

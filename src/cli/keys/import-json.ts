@@ -19,6 +19,9 @@ export interface Located {
   readonly line: (...path: readonly string[]) => number;
 }
 
+/** The last line of a failed export. It is not JSON, so that other readers stop at it too. */
+export const FAILED_EXPORT = 'synod export failed here, so this file is incomplete';
+
 const NEWLINE = 10;
 const OPENS = /^\s*[[{]\s*$/;
 const FORMS =
@@ -33,6 +36,10 @@ export async function* jsonIn(source: Chunks): AsyncGenerator<Located, void, und
     for (const bytes of lines) {
       number += 1;
       const text = textOf(bytes, number);
+      if (text === FAILED_EXPORT) {
+        const problem = `line ${number}: the export that wrote this file failed, so keys are missing`;
+        throw new CommandError(EXIT.failed, problem, ['run "synod export" again']);
+      }
       if (whole === undefined && text.trim() === '') continue;
       if (whole === undefined && (OPENS.test(text) || (isFirst && parsed(text) === undefined))) {
         whole = { from: number, lines: [], chars: 0 };

@@ -47,9 +47,13 @@ export async function importKeys(call: Call<CopyOptions>): Promise<number | void
       if (unchanged > 0) session.out.note(`${keys(unchanged)} had that value already.`);
     }
     if (leased > 0) {
-      throw new CommandError(EXIT.conditionFailed, `incomplete: a lease holds ${keys(leased)}`, [
-        'import the file again when the lease has ended, or take those keys out of it',
-      ]);
+      throw new CommandError(
+        EXIT.conditionFailed,
+        `incomplete: a lease or a TTL holds ${keys(leased)}`,
+        [
+          'import the file again when those keys have expired, delete them first, or take them out of it',
+        ],
+      );
     }
   } finally {
     await job.input.close();
@@ -201,7 +205,7 @@ class Batch {
     }
   }
 
-  /** Writing the others would wake watchers for nothing, or take a live key from its lease. */
+  /** Writing the others would wake watchers for nothing, or take a live key from its holder. */
   async #changedOf(all: readonly ImportedKey[]): Promise<readonly ComparedKey[]> {
     const items = await storedItems(
       this.#session,
@@ -212,20 +216,23 @@ class Batch {
       const compared = { place: key.place, put: key.put, revision: item?.revision ?? 0 };
       if (item === undefined) return compared;
       if (isUnchanged(key, item)) this.skipped.unchanged += 1;
-      else if (item.lease === undefined) return compared;
+      else if (item.lease === undefined && (item.ttlMs === undefined || key.put.ttl !== undefined))
+        return compared;
       else {
         this.skipped.leased += 1;
-        this.#session.out.note(`left alone, because it has a lease: ${printable(item.key)}`);
+        this.#session.out.note(
+          `left alone, because it has a lease or a TTL: ${printable(item.key)}`,
+        );
       }
       return [];
     });
   }
 
   /**
-   * Sends the batch, which fails if a key has gained a lease since it was read. A value too large
-   * for a transaction is sent as a plain put.
+   * Sends the batch, which fails if a key may have gained a lease or a TTL since it was read. A value
+   * too large for a transaction is sent as a plain put.
    */
-  #send({ put: first, revision }: ComparedKey, all: readonly ImportedKey[]): Promise<unknown> {
+  #send({ put: first, revision }: ComparedKey, all: readonly ComparedKey[]): Promise<unknown> {
     const undone = 'nothing was written';
     if (this.#chars > BATCH_CHARS) {
       const { contentType = 'application/octet-stream', encoding, key64, ttl, value } = first;
@@ -239,7 +246,10 @@ class Batch {
         }),
       );
     }
-    const guards = all.map(({ put }) => ({ key64: put.key64, lease: null }));
+    // No guard asks for a TTL, but a key gets one only in a new revision.
+    const guards = all.map(({ put: { key64, ttl }, revision: read }) =>
+      ttl === undefined && read !== undefined ? { key64, revision: read } : { key64, lease: null },
+    );
     // oxlint-disable-next-line no-thenable -- `then` is a field of the transaction API
     const json = JSON.stringify({ if: guards, then: all.map(({ put }) => put) });
     return this.#session.write({ undone }, ({ kv }, call) => kv.txn(json, call));

@@ -33,10 +33,9 @@ export async function storedItems(
 export function isUnchanged({ place: { json }, put }: ImportedKey, item: Item): boolean {
   // An export has the time that was left, so a key that expires is the same only in the same write.
   const isSameWrite = isObject(json) && Number(json['revision']) === item.revision;
-  const hasSameEnd =
-    put.ttl === undefined ? item.ttlMs === undefined : isSameWrite && item.ttlMs !== undefined;
+  const keepsEnd = put.ttl === undefined || item.lease !== undefined;
   return (
-    (hasSameEnd || item.lease !== undefined) &&
+    (keepsEnd || (isSameWrite && item.ttlMs !== undefined)) &&
     (put.contentType ?? item.contentType) === item.contentType &&
     Buffer.from(put.value, put.encoding).equals(item.bytes)
   );

@@ -30,17 +30,23 @@ interface ConsulResponse {
   readonly text: string;
 }
 
+interface ConsulRules {
+  /** What to do with the keys that a session holds. */
+  readonly leased: 'skip' | 'keep' | undefined;
+  /** Whether to believe a list without keys, which a token without rights gets too. */
+  readonly allowsEmpty: boolean;
+}
+
 export class ConsulSource implements Source {
   readonly #place: SourcePlace;
   readonly #token: string | undefined;
-  /** What to do with the keys that a session holds. */
-  readonly #leased: 'skip' | 'keep' | undefined;
+  readonly #rules: ConsulRules;
   readonly #node;
 
-  constructor(place: SourcePlace, token: string | undefined, leased?: 'skip' | 'keep') {
+  constructor(place: SourcePlace, token: string | undefined, rules: ConsulRules) {
     this.#place = place;
     this.#token = token;
-    this.#leased = leased;
+    this.#rules = rules;
     this.#node = nodeFetch(place.tls);
   }
 
@@ -51,20 +57,26 @@ export class ConsulSource implements Source {
     );
     const { entries, headers } = await this.#entries(prefix);
     const wanted = entries.filter((entry) => keyOf(entry).startsWith(prefix));
+    const { allowsEmpty, leased } = this.#rules;
     const held = wanted.filter(isHeld);
-    if (held[0] !== undefined && this.#leased === undefined) throw heldKeys(held[0], held.length);
+    if (held[0] !== undefined && leased === undefined) throw heldKeys(held[0], held.length);
     const keys = wanted
-      .filter((entry) => this.#leased === 'keep' || !isHeld(entry))
+      .filter((entry) => leased === 'keep' || !isHeld(entry))
       .map(sourceKeyOf)
       .toSorted((a, b) => compareKeys(a.key, b.key));
     const isPartial = headers.get('x-consul-results-filtered-by-acls') === 'true';
+    const isDoubted = entries.length === 0 && !allowsEmpty;
     return {
       origin: `consul-${datacenter}`,
       moment: `index ${headers.get('x-consul-index')}`,
       count: keys.length,
       notes: notesOn(entries, wanted.length - keys.length, isPartial),
       isPartial,
-      hides: async (key) => isPartial || this.#denies(key),
+      hides: async (key) => isPartial || isDoubted || this.#denies(key),
+      ...(isDoubted &&
+        !isPartial && {
+          ifHidden: 'or, if Consul really has none, delete the copies:  --allow-empty',
+        }),
       *pages() {
         for (let at = 0; at < keys.length; at += PAGE_KEYS) yield keys.slice(at, at + PAGE_KEYS);
       },
@@ -97,8 +109,9 @@ export class ConsulSource implements Source {
 
   /** A list does not tell an anonymous caller that keys are hidden, but reading one is refused. */
   async #denies(key: Key): Promise<boolean> {
-    const { status } = await this.#get(pathOf(key));
-    return status !== 200 && status !== 404;
+    const { headers, status } = await this.#get(pathOf(key));
+    // A 404 without an index comes from a proxy.
+    return status !== 200 && !(status === 404 && headers.has('x-consul-index'));
   }
 
   #parsed<T>({ status, text }: ConsulResponse, schema: z.ZodType<T>): T {

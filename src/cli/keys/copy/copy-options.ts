@@ -17,6 +17,7 @@ export interface CopyOptions {
   readonly prefix?: string;
   readonly leased?: string;
   readonly overwrite?: boolean;
+  readonly allowEmpty?: boolean;
   readonly skipTooLarge?: boolean;
   readonly keepRevision?: boolean;
   readonly yes?: boolean;
@@ -34,6 +35,8 @@ export async function sourceOf(options: CopyOptions, timeoutMs: number): Promise
       throw new UsageError('--from-token-file is for Consul; etcd takes --from-user');
     }
     if (leased !== undefined) throw new UsageError("etcd's leases are copied: leave out --leased");
+    if (options.allowEmpty === true)
+      throw new UsageError('--allow-empty is for Consul: leave it out');
     const place = { ...sourceAddress('--from-etcd', fromEtcd, options), timeoutMs };
     const { EtcdSource } = await import('./etcd-source.ts');
     return new EtcdSource(place, userOf(options));
@@ -46,7 +49,7 @@ export async function sourceOf(options: CopyOptions, timeoutMs: number): Promise
   const place = { ...sourceAddress('--from-consul', fromConsul ?? '', options), timeoutMs };
   const { ConsulSource } = await import('./consul-source.ts');
   const token = fromTokenFile === undefined ? undefined : tokenIn(fromTokenFile);
-  return new ConsulSource(place, token, leased);
+  return new ConsulSource(place, token, { leased, allowsEmpty: options.allowEmpty === true });
 }
 
 function sourceAddress(

@@ -157,7 +157,7 @@ class Copy {
   }
 
   #report(
-    { isPartial = false, moment, notes, origin }: SourceView,
+    { ifHidden, isPartial = false, moment, notes, origin }: SourceView,
     survey: Survey,
     users: CopiedUsers | undefined,
   ): number {
@@ -170,7 +170,11 @@ class Copy {
     if (own > 0) out.note(`only in Synod, and left alone: ${keys(own)}`);
     if (hidden > 0) {
       const hint = 'name a token that may read all keys:  --from-token-file FILE';
-      this.#list('kept, because the source may be hiding them', [...survey.named('hidden'), hint]);
+      this.#list('kept, because the source may be hiding them', [
+        ...survey.named('hidden'),
+        hint,
+        ...(ifHidden === undefined ? [] : [ifHidden]),
+      ]);
     }
     if (skipped > 0) this.#list('too large, and left out', survey.named('tooLarge'));
     if (conflicts > 0) {

@@ -29,6 +29,8 @@ export interface SourceView {
   readonly isPartial?: boolean;
   /** Whether a key that the snapshot lacks may only be hidden. */
   hides?(key: Key): Promise<boolean>;
+  /** Advice to show if copies were kept for that reason. */
+  readonly ifHidden?: string;
   /** Yields all keys in order, on every call. Throws `Outdated` if the revision was compacted. */
   pages(): AsyncIterable<readonly SourceKey[]> | Iterable<readonly SourceKey[]>;
 }
