@@ -101,7 +101,12 @@ export class PodReplicas {
   }
 
   /** Keeps the token's secret, and so its streams and the writes that are under way. */
-  changeToken({ name, ...rights }: Token): Promise<void> {
+  changeToken({ bytesPerSecond, name, ratePerSecond, rules }: Token): Promise<void> {
+    const rights = {
+      rules,
+      ratePerSecond: ratePerSecond ?? null,
+      bytesPerSecond: bytesPerSecond ?? null,
+    };
     return this.#declare(`tokens.${name}`, ({ auth }) => auth.tokenUpdate(name, rights));
   }
 

@@ -42,6 +42,8 @@ test('a declared secret is accepted until an operator replaces it, even with an 
   expect(await verdict()).toBe('accepted');
   await replicas.changeToken({ name: 'web', rules: [], ratePerSecond: 50 });
   expect(await replicas.tokens()).toMatchObject([{ rules: [], ratePerSecond: 50, declared: true }]);
+  await replicas.changeToken({ name: 'web', rules: [] });
+  expect((await replicas.tokens())[0]).not.toHaveProperty('ratePerSecond');
   expect(await verdict()).toBe('accepted');
   await auth.tokenRenew('web', { overlap: '1h' });
   expect(await verdict()).toBe('refused');

@@ -3,6 +3,7 @@ import * as fc from 'fast-check';
 import { messageOf } from '../../src/runtime/errors.ts';
 import { ACCESS_ANSWERS } from '../../src/kv/access/access-codec.ts';
 import { type AccessOperation } from '../../src/kv/access/access-operations.ts';
+import { GRANT_FIELDS } from '../../src/kv/access/kept-fields.ts';
 import { MAX_RATE_PER_SECOND } from '../../src/kv/access/rates.ts';
 import { isTokenName, type Rule } from '../../src/kv/access/rules.ts';
 import { PERMISSION_TYPES } from '../../src/kv/access/users-codec.ts';
@@ -309,6 +310,7 @@ const rates = {
   ratePerSecond: fc.integer({ min: 1, max: MAX_RATE_PER_SECOND }),
   bytesPerSecond: fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }),
 };
+const keeps = fc.subarray([...GRANT_FIELDS], { minLength: 1 });
 const grant = { name: anyTokenName, rules: fc.array(anyRule, { maxLength: 4 }), ...rates };
 
 const anyName = anyKey.map((key) => key.slice(0, MAX_USER_NAME_BYTES));
@@ -322,7 +324,7 @@ const anyUsersChange: fc.Arbitrary<UsersChange> = fc.oneof(
     { requiredKeys: ['type', 'user'] },
   ),
   fc.record(
-    { type: fc.constant('userRates' as const), user: anyName, ...rates },
+    { type: fc.constant('userRates' as const), user: anyName, ...rates, keeps },
     { requiredKeys: ['type', 'user'] },
   ),
   fc.record({ type: fc.constant('userDelete' as const), user: anyName }),
@@ -358,7 +360,7 @@ const anyAccessOperation: fc.Arbitrary<AccessOperation> = fc.oneof(
     { requiredKeys: ['type', 'name', 'rules', 'hash'] },
   ),
   fc.record(
-    { type: fc.constant('tokenChange' as const), ...grant },
+    { type: fc.constant('tokenChange' as const), ...grant, keeps },
     { requiredKeys: ['type', 'name', 'rules'] },
   ),
   fc.record(

@@ -1,5 +1,6 @@
 /** `synod access`: tokens, and what each of them may do. */
 import { existsSync, rmSync } from 'node:fs';
+import { SynodError } from '../../client/client.ts';
 import { durationMs } from '../../client/duration.ts';
 import type {
   EtcdUser,
@@ -8,6 +9,7 @@ import type {
   OwnRule,
   Permissions,
   Rates,
+  RatesChange,
   Rule,
 } from '../../client/routes/auth.ts';
 import { USER_MARK } from '../../kv/access/users.ts';
@@ -111,7 +113,14 @@ export async function addToken(
   const rules = rulesOf(options);
   if (rules === undefined)
     throw new UsageError('a token needs a rule: --read or --write, such as --write keys:app/');
-  const token = { name, rules, ...ratesIn(options), ttl: durationOf('--ttl', options.ttl) };
+  const { bytesPerSecond, ratePerSecond } = ratesIn(options);
+  const token = {
+    name,
+    rules,
+    ratePerSecond: ratePerSecond ?? undefined,
+    bytesPerSecond: bytesPerSecond ?? undefined,
+    ttl: durationOf('--ttl', options.ttl),
+  };
   prepareOutput(call);
   const write = { undone: 'no token was created', check: CHECK };
   showToken(call, await session.write(write, ({ auth }, given) => auth.tokenAdd(token, given)));
@@ -120,20 +129,14 @@ export async function addToken(
     session.out.note('Warning: this token can renew itself, and make tokens that never expire.');
 }
 
-/** The API replaces rules and rates together, so this reads what the options do not name. */
 export async function changeToken({ args, options, session }: Call<RuleOptions>): Promise<void> {
   const name = tokenName(args);
-  const [named, rates] = [rulesOf(options), ratesIn(options)];
-  if (named === undefined && Object.keys(rates).length === 0)
+  const [rules, rates] = [rulesOf(options), ratesIn(options)];
+  if (rules === undefined && Object.keys(rates).length === 0)
     throw new UsageError('say what to change:  --read, --write, --rate or --byte-rate');
   if (name.startsWith(USER_MARK)) return changeUser(session, name.slice(USER_MARK.length), options);
-  const current =
-    named !== undefined && hasBoth(rates)
-      ? { rules: named }
-      : await toKeep(session, 'token', () => findToken(session, name));
-  const permissions = { rules: named ?? current.rules, ...changedRates(current, rates) };
   const token = await session.write({ undone: 'not changed', check: CHECK }, ({ auth }, call) =>
-    auth.tokenUpdate(name, permissions, call),
+    auth.tokenUpdate(name, { rules, ...rates }, call).catch(explainOldServer),
   );
   if (session.isJson) return session.out.json(token);
   session.out.fields(name, rulesIn(token));
@@ -145,43 +148,22 @@ async function changeUser(session: Session, name: string, options: RuleOptions):
     throw new UsageError(
       'a user takes only --rate and --byte-rate: "etcdctl role" changes its rights',
     );
-  const find = async (): Promise<EtcdUser | undefined> => {
-    const { users } = await session.read(({ auth }, call) => auth.userList(call));
-    return users.find((one) => one.name === name);
-  };
-  const named = ratesIn(options);
-  const rates = hasBoth(named) ? named : changedRates(await toKeep(session, 'user', find), named);
+  const rates = ratesIn(options);
   const write = { undone: 'not changed', check: ['access', 'users'] };
-  const user = await session.write(write, ({ auth }, call) => auth.userSetRates(name, rates, call));
+  const user = await session.write(write, ({ auth }, call) =>
+    auth.userSetRates(name, rates, call).catch(explainOldServer),
+  );
   if (session.isJson) return session.out.json(user);
   showUsers(session, [user]);
 }
 
-function hasBoth(rates: Rates): boolean {
-  return 'ratePerSecond' in rates && 'bytesPerSecond' in rates;
-}
-
-function changedRates(
-  { bytesPerSecond, ratePerSecond }: Partial<Permissions>,
-  named: Rates,
-): Rates {
-  return { ratePerSecond, bytesPerSecond, ...named };
-}
-
-async function toKeep<Found>(
-  session: Session,
-  kind: 'token' | 'user',
-  find: () => Promise<Found | undefined>,
-): Promise<Found> {
-  if (session.isCurl) {
-    throw new UsageError(
-      '--curl shows one request, which replaces everything',
-      `name ${kind === 'token' ? 'the rules, ' : ''}--rate and --byte-rate; "none" is no limit`,
-    );
-  }
-  const found = await find();
-  if (found !== undefined) return found;
-  throw new CommandError(EXIT.failed, `not changed: there is no ${kind} with this name`);
+function explainOldServer(error: unknown): never {
+  if (!(error instanceof SynodError) || error.problem.parameter !== 'partial') throw error;
+  throw new CommandError(
+    EXIT.failed,
+    'not changed: this replica runs a version before 0.9.0, which would remove the limits that you leave out',
+    ['use an upgraded replica, or the CLI of its version with all rules and rates'],
+  );
 }
 
 export async function renewToken(call: Call<ExpiryOptions & TokenFileOptions>): Promise<void> {
@@ -302,14 +284,14 @@ function rulesOf({ read = [], write = [] }: RuleOptions): readonly Rule[] | unde
   return rules.length === 0 ? undefined : rules;
 }
 
-/** Has a field for each rate that the options name. It is `undefined` for no limit. */
-function ratesIn({ byteRate, rate }: RuleOptions): Rates {
+/** Has a field for each rate that the options name. It is `null` for no limit. */
+function ratesIn({ byteRate, rate }: RuleOptions): RatesChange {
   const bytes =
-    byteRate === undefined || byteRate === NONE ? undefined : parseSize('--byte-rate', byteRate);
+    byteRate === undefined || byteRate === NONE ? null : parseSize('--byte-rate', byteRate);
   if (bytes === 0) throw new UsageError('--byte-rate must be at least 1, or none for no limit');
   return {
     ...(rate !== undefined && {
-      ratePerSecond: rate === NONE ? undefined : parseWhole('--rate', rate, 1),
+      ratePerSecond: rate === NONE ? null : parseWhole('--rate', rate, 1),
     }),
     ...(byteRate !== undefined && { bytesPerSecond: bytes }),
   };

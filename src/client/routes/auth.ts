@@ -3,6 +3,7 @@ import { argument, fields, kind, options, TEXT, WHOLE } from '../arguments.ts';
 import { nameSegment } from '../names.ts';
 import { CALL, DURATION, FLAG, READ, type ReadOptions } from '../options.ts';
 import type { CallOptions, Request } from '../requests.ts';
+import { LIMIT } from './quotas.ts';
 import { change, get, jsonBody, type Method, read, returning, route, type Traced } from './call.ts';
 
 /**
@@ -33,6 +34,17 @@ export interface Rates {
 
 export interface Permissions extends Rates {
   readonly rules: readonly Rule[];
+}
+
+/** A rate that is left out stays, and `null` removes the limit. */
+export interface RatesChange {
+  readonly ratePerSecond?: number | null | undefined;
+  readonly bytesPerSecond?: number | null | undefined;
+}
+
+export interface PermissionsChange extends RatesChange {
+  /** Replaces all rules. */
+  readonly rules?: readonly Rule[] | undefined;
 }
 
 /** A user of the etcd-compatible API. */
@@ -155,7 +167,7 @@ export type AuthMethods = {
    */
   readonly tokenAdd: Method<typeof AUTH.tokenAdd>;
   /**
-   * Replaces all of a token's rules, and its rate limits.
+   * Changes a token's rules or rate limits. What you leave out stays, and `null` removes a limit.
    *
    * @example
    * await store.auth.tokenUpdate('web', { rules: [{ allow: 'read', keys: 'config/' }] });
@@ -181,7 +193,7 @@ export type AuthMethods = {
    */
   readonly userList: Method<typeof AUTH.userList>;
   /**
-   * Replaces both rate limits of a user.
+   * Changes a user's rate limits. What you leave out stays, and `null` removes a limit.
    *
    * @example
    * const { users } = await store.auth.userList();
@@ -195,6 +207,7 @@ const USERS = '/v1/access/users';
 const NAME = argument('the name', TEXT);
 const RULES = { rules: kind('an array', Array.isArray) };
 const RATE = { ratePerSecond: WHOLE, bytesPerSecond: WHOLE };
+const CHANGED_RATE = { ratePerSecond: LIMIT, bytesPerSecond: LIMIT };
 const CHANGE = options({ trace: FLAG, ...CALL });
 
 export const AUTH = {
@@ -214,10 +227,10 @@ export const AUTH = {
       returning<IssuedToken>('token', { ...traced('POST', TOKENS, options), ...jsonBody(token) }),
   ),
   tokenUpdate: route(
-    [NAME, fields(RULES, RATE), CHANGE],
-    (name: string, permissions: Permissions, options?: AuthOptions) =>
+    [NAME, fields({}, { ...RULES, ...CHANGED_RATE }), CHANGE],
+    (name: string, permissions: PermissionsChange, options?: AuthOptions) =>
       returning<Token & AuthChanged>('rules', {
-        ...traced('PUT', tokenPath(name), options),
+        ...partial(tokenPath(name), options),
         ...jsonBody(permissions),
       }),
   ),
@@ -236,10 +249,10 @@ export const AUTH = {
     returning<{ readonly users: readonly EtcdUser[] }>('users', read(USERS, options)),
   ),
   userSetRates: route(
-    [NAME, fields({}, RATE), CHANGE],
-    (name: string, rates: Rates, options?: AuthOptions) =>
+    [NAME, fields({}, CHANGED_RATE), CHANGE],
+    (name: string, rates: RatesChange, options?: AuthOptions) =>
       returning<EtcdUser & AuthChanged>('name', {
-        ...traced('PUT', `${USERS}/${nameSegment('a user', name)}/rates`, options),
+        ...partial(`${USERS}/${nameSegment('a user', name)}/rates`, options),
         ...jsonBody(rates),
       }),
   ),
@@ -252,6 +265,11 @@ function turn(enabled: boolean, options?: AuthOptions) {
 
 function traced(method: string, path: string, options?: AuthOptions): Request {
   return { ...change(method, path, options), query: { trace: options?.trace } };
+}
+
+/** A replica of 0.8.0 would remove the limits that are left out. It refuses `partial` instead. */
+function partial(path: string, options?: AuthOptions): Request {
+  return { ...change('PUT', path, options), query: { partial: true, trace: options?.trace } };
 }
 
 function tokenPath(name: string): string {

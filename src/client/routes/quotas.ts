@@ -59,7 +59,7 @@ export type QuotasMethods = {
 
 const PATH = '/v1/quotas';
 const PREFIX = argument('the prefix', KEY);
-const LIMIT = kind(
+export const LIMIT = kind(
   'a whole number, or null for no limit',
   (value) => value === null || Number.isInteger(value),
 );

@@ -11,6 +11,7 @@ import { drawTokenText, isTokenText } from '../../api/access/token-text.ts';
 import { anyRules } from '../../api/caller.ts';
 import type { ReplicaApi } from '../../host/api.ts';
 import type { IssuedToken } from '../../kv/access/access-records.ts';
+import { GRANT_FIELDS } from '../../kv/access/kept-fields.ts';
 import type { Rates } from '../../kv/access/rates.ts';
 import {
   ADMIN_RULES,
@@ -24,6 +25,7 @@ import { MAX_USER_NAME_BYTES } from '../../kv/access/users.ts';
 import { compareKeys, isPrefix, type Key, keyFromText } from '../../kv/key.ts';
 import { notice } from '../../notices/notice.ts';
 import { jsonExpiry, jsonRemaining, parseRenewal, RENEWAL_PARAMETERS } from './expiry-fields.ts';
+import { changeGrant } from './grant-change.ts';
 import { lacksRight } from './refusals.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { Problem, problemOf } from '../problem.ts';
@@ -59,6 +61,7 @@ import {
   usersSchema,
 } from './schemas.ts';
 import { respondInPieces, whenRoom } from '../response/backpressure.ts';
+import { TOKEN_NOT_FOUND, USER_NOT_FOUND } from '../response/outcome.ts';
 import { withCommas } from '../response/json-pieces.ts';
 import {
   COMMON_PROBLEMS,
@@ -113,6 +116,15 @@ const CHANGE_PROBLEMS = [
   ...OUTCOME_UNKNOWN,
   'access_refused',
 ] as const;
+
+const GRANT_PARAMETERS = {
+  partial: {
+    type: 'flag',
+    description:
+      'Makes a replica of 0.8.0 refuse the request, instead of removing the limits that are left out.',
+  },
+  ...WRITE_PARAMETERS,
+} as const;
 
 const ACCESS = {
   id: 'getAccess',
@@ -188,8 +200,9 @@ const CHANGE_TOKEN = {
   id: 'changeToken',
   summary: 'Change what a token may do',
   description:
-    'Replaces all rules and rates. Applies immediately, even to open watches and to writes that ' +
+    'What is left out stays. Applies immediately, even to open watches and to writes that ' +
     'are under way.',
+  query: GRANT_PARAMETERS,
   pathParameter: TOKEN_IN_PATH,
   body: { type: 'json', schema: changeTokenSchema, limit: 'jsonBytes' },
   responses: {
@@ -251,8 +264,9 @@ const USERS = {
 const USER_RATES = {
   ...change,
   id: 'setUserRates',
-  summary: 'Replace the rates of an etcd user',
+  summary: 'Change the rates of an etcd user',
   description: 'They apply on both ports, like those of a token.',
+  query: GRANT_PARAMETERS,
   pathParameter: { name: 'name', description: 'The name of a user.', schema: { type: 'string' } },
   body: { type: 'json', schema: setUserRatesSchema, limit: 'jsonBytes' },
   responses: {
@@ -365,15 +379,19 @@ function serveCreateToken(exchange: HttpExchange): void {
 
 function serveChangeToken(exchange: HttpExchange): void {
   const name = parseTokenName(exchange);
-  const options = parseChange(exchange);
+  const options = parseChange(exchange, parseQuery(exchange, CHANGE_TOKEN.query));
   if (redirectsToLeader(exchange)) return;
-  readJson(exchange, CHANGE_TOKEN.body.schema, ({ rules, ...rates }) => {
-    const grant = { rules: rulesOf(rules), ...rates };
-    write(exchange, { type: 'tokenChange', name, ...grant }, options, ({ revision }) => {
-      const json = `{"name":"${name}",${jsonGrant(grant)},"revision":${revision}}`;
-      exchange.respondJson(200, revision, json);
-    });
-  });
+  const { replica } = exchange.context;
+  readJson(exchange, CHANGE_TOKEN.body.schema, ({ rules, ...rates }) =>
+    changeGrant(exchange, options, {
+      fields: GRANT_FIELDS,
+      named: { rules: rules && rulesOf(rules), ...rates },
+      operationOf: (grant) => ({ type: 'tokenChange', name, ...grant }),
+      find: () => [...replica.access().tokens.values()].find((token) => token.name === name),
+      notFound: () => new Problem(...TOKEN_NOT_FOUND),
+      jsonOf: (grant) => `"name":"${name}",${jsonGrant(grant)}`,
+    }),
+  );
 }
 
 function serveRenewToken(exchange: HttpExchange): void {
@@ -428,18 +446,24 @@ function serveUserRates(exchange: HttpExchange): void {
     const detail = `the name of a user has 1 to ${MAX_USER_NAME_BYTES} bytes, and is percent-encoded`;
     throw new Problem('invalid_parameter', detail, { extra: { parameter: 'name' } });
   }
-  const options = parseChange(exchange);
+  const options = parseChange(exchange, parseQuery(exchange, USER_RATES.query));
   if (redirectsToLeader(exchange)) return;
-  readJson(exchange, USER_RATES.body.schema, (rates) => {
-    const operation = {
-      type: 'usersChange',
-      change: { type: 'userRates', user, ...rates },
-    } as const;
-    write(exchange, operation, options, ({ revision }) => {
-      const json = `{"name":${jsonOfUtf8(user)}${jsonRates(rates)},"revision":${revision}}`;
-      exchange.respondJson(200, revision, json);
-    });
-  });
+  readJson(exchange, USER_RATES.body.schema, (named) =>
+    changeGrant(exchange, options, {
+      fields: ['ratePerSecond', 'bytesPerSecond'],
+      named,
+      operationOf: ({ rules: _, ...rates }) => ({
+        type: 'usersChange',
+        change: { type: 'userRates', user, ...rates },
+      }),
+      find: () => {
+        const found = exchange.context.replica.access().users.get(user);
+        return found && { ...found, rules: [] };
+      },
+      notFound: () => new Problem(...USER_NOT_FOUND),
+      jsonOf: (rates) => `"name":${jsonOfUtf8(user)}${jsonRates(rates)}`,
+    }),
+  );
 }
 
 /**

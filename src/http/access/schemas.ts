@@ -97,6 +97,18 @@ const bytesPerSecond = z
   .optional()
   .describe('the limit on written bytes per second at each replica; unlimited if absent');
 const RATES = { ratePerSecond, bytesPerSecond };
+const CHANGED_RATES = {
+  ratePerSecond: ratePerSecond
+    .unwrap()
+    .nullable()
+    .optional()
+    .describe('the rate limit, in requests per second to each replica; null for none'),
+  bytesPerSecond: bytesPerSecond
+    .unwrap()
+    .nullable()
+    .optional()
+    .describe('the limit on written bytes per second at each replica; null for none'),
+};
 
 export const createTokenSchema = closedObject({
   name,
@@ -113,8 +125,11 @@ export const createTokenSchema = closedObject({
   .describe('The token to create.')
   .register(COMPONENTS, { id: 'CreateToken' });
 
-export const changeTokenSchema = closedObject({ rules, ...RATES })
-  .describe('All rules that the token has from now on, and its rates.')
+export const changeTokenSchema = closedObject({
+  rules: rules.optional().describe('all rules that the token has from now on'),
+  ...CHANGED_RATES,
+})
+  .describe('At least one field. One that is left out stays as it is.')
   .register(COMPONENTS, { id: 'ChangeToken' });
 
 export const switchAccessSchema = closedObject({
@@ -199,8 +214,8 @@ export const usersSchema = z
   .describe("etcd's users with their rates, sorted by name.")
   .register(COMPONENTS, { id: 'Users' });
 
-export const setUserRatesSchema = closedObject(RATES)
-  .describe('Both rates that the user has from now on.')
+export const setUserRatesSchema = closedObject(CHANGED_RATES)
+  .describe('One rate or both. One that is left out stays as it is.')
   .register(COMPONENTS, { id: 'SetUserRates' });
 
 export const changedUserSchema = z

@@ -12,10 +12,9 @@ import { redirectsToLeader } from '../request/prefer-header.ts';
 import { invalid, parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
 import { parseBound, RANGE_PARAMETERS } from '../request/range.ts';
 import { invalidJson } from '../request/strict-json.ts';
-import { parseWriteOptions, write, type WriteOptions } from '../request/write.ts';
+import { parseWriteOptions, whenApplied, write, type WriteOptions } from '../request/write.ts';
 import { respondInPieces, whenRoom } from '../response/backpressure.ts';
 import { withCommas } from '../response/json-pieces.ts';
-import { unknownOutcome } from '../response/outcome.ts';
 import {
   COMMON_PROBLEMS,
   JSON_PROBLEMS,
@@ -150,13 +149,11 @@ function serveSet(exchange: HttpExchange): void {
         const respond = (fields: string): void =>
           exchange.respondJson(200, revision, `{${fields},"revision":${revision}}`);
         if (keeps === undefined) return respond(jsonQuotaFields(given));
-        // The response has the kept limit too, which a follower knows once it has applied the write.
+        // The response has the kept limit too.
         const { replica } = exchange.context;
-        const { deadlineMs } = options;
-        replica.read({ consistency: 'local', minRevision: revision, deadlineMs }, ({ type }) => {
-          if (type === 'refused') exchange.refuse(unknownOutcome('deadline'));
-          else respond(jsonQuotaFields(replica.quotas().get(prefix) ?? given));
-        });
+        whenApplied(exchange, revision, options, () =>
+          respond(jsonQuotaFields(replica.quotas().get(prefix) ?? given)),
+        );
       },
     );
   });

@@ -14,7 +14,7 @@ import type { Operation } from '../../kv/operation.ts';
 import { percentDecode } from './key-encoding.ts';
 import { denied, lacksRight } from '../access/refusals.ts';
 import type { HttpExchange } from '../exchange.ts';
-import { type Done, replyOf } from '../response/outcome.ts';
+import { type Done, replyOf, unknownOutcome } from '../response/outcome.ts';
 import type { Query, WRITE_PARAMETERS } from './query.ts';
 import { prefersLeader } from './prefer-header.ts';
 
@@ -73,6 +73,19 @@ export function write(
     if (reply.replay !== undefined) exchange.replay(reply.replay);
     if (reply.type === 'refused') exchange.refuse(reply.problem, reply.revision);
     else done(reply.answer, idempotency);
+  });
+}
+
+/** Waits until this replica has applied a write. A follower may get its result before that. */
+export function whenApplied(
+  exchange: HttpExchange,
+  minRevision: number,
+  { deadlineMs }: WriteOptions,
+  done: () => void,
+): void {
+  exchange.context.replica.read({ consistency: 'local', minRevision, deadlineMs }, ({ type }) => {
+    if (type === 'refused') exchange.refuse(unknownOutcome('deadline'));
+    else exchange.attempt(done);
   });
 }
 

@@ -204,11 +204,9 @@ function replyOfAnswer(answer: CommandAnswer): WriteReply {
     case 'destinationAbsent':
     case 'tooManyDestinations':
       return { type: 'refused', revision, problem: destinationRefusal(answer.type) };
-    case 'usersRefused': {
+    case 'usersRefused':
       // This port only sets the rates of a user, which can fail for no other reason.
-      const detail = 'there is no user with this name: "etcdctl user add" makes one';
-      return { type: 'refused', revision, problem: new Problem('user_not_found', detail) };
-    }
+      return { type: 'refused', revision, problem: new Problem(...USER_NOT_FOUND) };
     case 'leaseGone':
       return { type: 'refused', revision, problem: leaseGone(answer.action) };
     case 'lockBusy':
@@ -254,13 +252,19 @@ function replyOfAnswer(answer: CommandAnswer): WriteReply {
   }
 }
 
+export const TOKEN_NOT_FOUND = ['token_not_found', 'there is no token with this name'] as const;
+export const USER_NOT_FOUND = [
+  'user_not_found',
+  'there is no user with this name: "etcdctl user add" makes one',
+] as const;
+
 const TOKEN_PROBLEMS = {
   tokenExists: [
     'token_exists',
     "there is a token with this name: choose another name, or rotate that token's secret with " +
       'POST /v1/access/tokens/NAME/renew',
   ],
-  tokenAbsent: ['token_not_found', 'there is no token with this name'],
+  tokenAbsent: TOKEN_NOT_FOUND,
   tooManyTokens: ['too_many_tokens', 'there are too many tokens: delete one first'],
 } as const;
 

@@ -14,7 +14,14 @@ import type { ByteReader, ByteSink } from '../bytes.ts';
 import { MAX_KEY_BYTES } from '../key.ts';
 import { MAX_TTL_MS } from '../lifetime.ts';
 import { unreachable } from '../../runtime/assert.ts';
-import { type AccessOperation, MAX_RULES, type Sender, setsExpiry } from './access-operations.ts';
+import {
+  type AccessOperation,
+  keptBy,
+  MAX_RULES,
+  type Sender,
+  setsExpiry,
+} from './access-operations.ts';
+import { readKept, writeKept } from './kept-fields.ts';
 import { readRate, writeRate } from './rates.ts';
 import { ADMIN, isTokenName, type Rule, type Rules } from './rules.ts';
 import { hasExtras, readExtras, writeExtras } from './token-extras.ts';
@@ -37,6 +44,8 @@ const TYPES = [
 const WITH_EXPIRY = 128;
 /** Flag added to the type code when the operation ends with the fields of token-extras.ts. */
 const WITH_EXTRAS = 64;
+/** Flag added to the type code when the byte of kept-fields.ts follows the fields of that type. */
+const WITH_KEPT = 32;
 
 const OPERATION_TYPES: ReadonlySet<string> = new Set(TYPES);
 
@@ -84,9 +93,12 @@ export function isAccessAnswer(answer: KeptAnswer): answer is AccessAnswer {
 export function writeAccessOperation(sink: ByteSink, operation: AccessOperation): void {
   const hasExpiry = setsExpiry(operation);
   const isExtended = 'rules' in operation && hasExtras(operation);
-  const flags = (hasExpiry ? WITH_EXPIRY : 0) + (isExtended ? WITH_EXTRAS : 0);
+  const keeps = keptBy(operation);
+  const flags =
+    (hasExpiry ? WITH_EXPIRY : 0) + (isExtended ? WITH_EXTRAS : 0) + (keeps ? WITH_KEPT : 0);
   sink.writeByte(TYPES.indexOf(operation.type) + flags);
   writeFields(sink, operation);
+  if (keeps) writeKept(sink, keeps);
   if (hasExpiry) {
     writeDuration(sink, 'ttlMs' in operation ? operation.ttlMs : undefined);
     if (operation.type === 'tokenRenew') writeDuration(sink, operation.overlapMs);
@@ -123,11 +135,20 @@ function writeFields(sink: ByteSink, operation: AccessOperation): void {
 
 export function readAccessOperation(reader: ByteReader): AccessOperation {
   const code = reader.readByte();
-  const fields = readFields(reader, TYPES[code % WITH_EXTRAS]);
+  const own = readFields(reader, TYPES[code % WITH_KEPT]);
+  const fields = code % WITH_EXTRAS < WITH_KEPT ? own : withKept(reader, own);
   const operation = code < WITH_EXPIRY ? fields : withExpiry(reader, fields);
   if (code % WITH_EXPIRY < WITH_EXTRAS) return operation;
   if (!('rules' in operation)) return reader.refuse('the operation has no token fields');
   return { ...operation, ...readExtras(reader) };
+}
+
+function withKept(reader: ByteReader, fields: AccessOperation): AccessOperation {
+  const keeps = readKept(reader);
+  if (fields.type === 'tokenChange') return { ...fields, keeps };
+  if (fields.type === 'usersChange' && fields.change.type === 'userRates')
+    return { ...fields, change: { ...fields.change, keeps } };
+  return reader.refuse('the operation keeps no fields');
 }
 
 function withExpiry(reader: ByteReader, fields: AccessOperation): AccessOperation {

@@ -11,6 +11,7 @@
  *
  * Tokens are retained while access control is off.
  */
+import type { Keeping } from './kept-fields.ts';
 import type { Rates } from './rates.ts';
 import type { Rules } from './rules.ts';
 import type { TokenExtras } from './token-extras.ts';
@@ -52,7 +53,7 @@ export interface TokenCreate extends Grant, TokenExtras {
   readonly ttlMs?: number | undefined;
 }
 
-interface TokenChange extends Grant {
+interface TokenChange extends Grant, Keeping {
   readonly type: 'tokenChange';
 }
 
@@ -91,6 +92,12 @@ export type AccessOperation =
 export function setsExpiry(operation: AccessOperation): boolean {
   if (operation.type === 'tokenCreate') return operation.ttlMs !== undefined;
   return operation.type === 'tokenRenew' && (operation.ttlMs ?? operation.overlapMs) !== undefined;
+}
+
+/** The fields that the operation leaves as they are, if it names any. */
+export function keptBy(operation: AccessOperation): Keeping['keeps'] {
+  const change = operation.type === 'usersChange' ? operation.change : operation;
+  return 'keeps' in change ? change.keeps : undefined;
 }
 
 /** Token limits are not configurable: replicas with different limits would diverge. */

@@ -16,7 +16,7 @@ import {
   tokenKey,
 } from './access-records.ts';
 import { changeUsers } from './apply-users.ts';
-import { ratesOf } from './rates.ts';
+import { ratesAfter } from './kept-fields.ts';
 import { expiryAfter, longestExpired, renewedSecrets } from './token-secrets.ts';
 
 type Items = Pick<View, 'item'>;
@@ -91,8 +91,10 @@ function* change(
   if (item === undefined) return 'tokenAbsent';
   const token = decodeToken(item.value);
   switch (operation.type) {
-    case 'tokenChange':
-      return [[key, encodeToken({ ...token, rules: operation.rules, ...ratesOf(operation) })]];
+    case 'tokenChange': {
+      const granted = operation.keeps?.includes('rules') ? token.rules : operation.rules;
+      return [[key, encodeToken({ ...token, rules: granted, ...ratesAfter(token, operation) })]];
+    }
     case 'tokenRenew': {
       const secrets = renewedSecrets(token, operation, { issuedRevision: next, timeMs });
       return [[key, encodeToken({ ...token, ...secrets })]];

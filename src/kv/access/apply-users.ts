@@ -14,7 +14,7 @@ import { KEY_BYTES } from '../pausable.ts';
 import { unreachable } from '../../runtime/assert.ts';
 import { loaded } from '../used-values.ts';
 import { ACCESS_KEY, switched, switchIn } from './access-records.ts';
-import { ratesOf } from './rates.ts';
+import { ratesAfter } from './kept-fields.ts';
 import {
   changeRole,
   encodeRole,
@@ -105,7 +105,7 @@ function* changeUser(
     case 'userPassword':
       return put({ ...user, password: change.password, issuedRevision: next });
     case 'userRates':
-      return put({ ...user, ...ratesOf(change) });
+      return put({ ...user, ...ratesAfter(user, change) });
     case 'userDelete': {
       const list = yield* changeList(view, USER_LIST, { removed: name, hasPages });
       return [...list, [userKey(name), undefined]];

@@ -10,7 +10,6 @@ export interface Rates {
 
 export const MAX_RATE_PER_SECOND = 1_000_000;
 
-/** Both fields, so that spreading the result also removes a limit. */
 export function ratesOf({ bytesPerSecond, ratePerSecond }: Rates): Rates {
   return { ratePerSecond, bytesPerSecond };
 }

@@ -6,6 +6,7 @@
 import { keyAfter, type KeyRange, prefixEnd } from '../key-range.ts';
 import type { Key } from '../key.ts';
 import type { SharedMap } from '../shared-map.ts';
+import type { Keeping } from './kept-fields.ts';
 import type { Rates } from './rates.ts';
 import { ADMIN_RULES, type Rule, type Rules } from './rules.ts';
 
@@ -52,8 +53,7 @@ export type UsersChange =
       readonly user: string;
       readonly password?: Password | undefined;
     }
-  /** Replaces both of the user's rate limits. */
-  | ({ readonly type: 'userRates'; readonly user: string } & Rates)
+  | ({ readonly type: 'userRates'; readonly user: string } & Rates & Keeping)
   | { readonly type: 'userDelete'; readonly user: string }
   | { readonly type: 'userGrant' | 'userRevoke'; readonly user: string; readonly role: string }
   | { readonly type: 'roleAdd' | 'roleDelete'; readonly role: string }

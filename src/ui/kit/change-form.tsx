@@ -14,6 +14,8 @@ interface ChangeFormProps<Change> {
   readonly action: Action;
   readonly button: string;
   readonly isDangerous?: boolean;
+  /** There is nothing to save, so submitting cancels. */
+  readonly isUnchanged?: boolean;
   readonly onSubmit: (request: Change) => Promise<void>;
   readonly onCancel?: () => void;
   readonly children?: ComponentChildren;
@@ -23,7 +25,8 @@ export function ChangeForm<Change extends ShownCall>(props: ChangeFormProps<Chan
   const { action, button, children, isDangerous, onCancel, onSubmit, request } = props;
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
-    if (request !== undefined) action.run(() => onSubmit(request));
+    if (props.isUnchanged === true) onCancel?.();
+    else if (request !== undefined) action.run(() => onSubmit(request));
   };
   return (
     <form onSubmit={submit} onKeyDown={ignoreHeldEnter}>

@@ -1,7 +1,7 @@
 /** The rate limits of a token or user, as form fields and as table columns. */
 import type { Signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import type { Rates } from '../../client/routes/auth.ts';
+import type { Rates, RatesChange } from '../../client/routes/auth.ts';
 import { parseCount, parseLimit, parseSize } from '../app/amounts.ts';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
@@ -59,6 +59,12 @@ export function parseRates(typed: TypedRates): Rates | undefined {
   const rates = LIMITS.map((limit) => [limit.name, rateOf(typed[limit.name], limit)] as const);
   if (rates.some(([, rate]) => rate === undefined)) return undefined;
   return Object.fromEntries(rates.map(([name, rate]) => [name, rate ?? undefined]));
+}
+
+/** Only the rates that the user has changed, so that the changes of others stay. */
+export function changedRates(before: Rates, after: Rates): RatesChange {
+  const changed = LIMITS.filter(({ name }) => before[name] !== after[name]);
+  return Object.fromEntries(changed.map(({ name }) => [name, after[name] ?? null]));
 }
 
 export function RateFields({ typed }: { readonly typed: Signal<TypedRates> }): JSX.Element {

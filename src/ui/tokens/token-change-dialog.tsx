@@ -17,7 +17,7 @@ import { durationText } from '../kit/clock.ts';
 import { send } from '../kit/connection.ts';
 import { jsonOfRule, ruleOf } from '../kit/rules.ts';
 import { TtlField } from '../kit/ttl-field.tsx';
-import { parseRates, RateFields, typedRates } from './rates.tsx';
+import { changedRates, parseRates, RateFields, typedRates } from './rates.tsx';
 import { NEW_RULE, type RuleDraft, RuleFields } from './rule-fields.tsx';
 
 const TEXT = texts(
@@ -125,6 +125,7 @@ export function TokenChangeDialog({ change, onClose, onDone }: DialogProps): JSX
   const rates = parseRates(typed.value);
   const isComplete = name.value !== '' && badName === undefined && rates !== undefined;
   const permissions = { rules: rules.value.map(jsonOfRule), ...rates };
+  const request = isComplete ? callOf(change, name.value, { ...permissions, ...times }) : undefined;
 
   async function submit(call: TokenCall): Promise<void> {
     const { name: changed, token: secret } = await send(call);
@@ -137,7 +138,8 @@ export function TokenChangeDialog({ change, onClose, onDone }: DialogProps): JSX
   return (
     <Dialog title={text.title[type](name.value)} isWide={hasFields} onClose={onClose}>
       <ChangeForm
-        request={isComplete ? callOf(type, name.value, { ...permissions, ...times }) : undefined}
+        request={request}
+        isUnchanged={isComplete && request === undefined}
         action={action}
         button={text.button[type]}
         isDangerous={!hasFields && times.overlap === undefined}
@@ -180,13 +182,17 @@ interface Entered extends Permissions {
   readonly overlap: string | undefined;
 }
 
-function callOf(type: TokenChange['type'], name: string, entered: Entered): TokenCall {
+function callOf(
+  { token, type }: TokenChange,
+  name: string,
+  entered: Entered,
+): TokenCall | undefined {
   const { overlap, ttl, ...permissions } = entered;
   switch (type) {
     case 'create':
       return AUTH.tokenAdd({ name, ...permissions, ttl });
     case 'edit':
-      return AUTH.tokenUpdate(name, permissions);
+      return editOf(token, permissions);
     case 'renew':
       return AUTH.tokenRenew(name, { ttl, overlap });
     case 'revoke':
@@ -194,4 +200,11 @@ function callOf(type: TokenChange['type'], name: string, entered: Entered): Toke
     default:
       return unreachable(type);
   }
+}
+
+/** Sends only what the user has changed, so that the changes of others stay. */
+function editOf(token: ListedToken, { rules, ...rates }: Permissions): TokenCall | undefined {
+  const isSame = JSON.stringify(token.rules.map(ruleOf).map(jsonOfRule)) === JSON.stringify(rules);
+  const changed = { ...(!isSame && { rules }), ...changedRates(token, rates) };
+  return Object.keys(changed).length > 0 ? AUTH.tokenUpdate(token.name, changed) : undefined;
 }

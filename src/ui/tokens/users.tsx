@@ -9,7 +9,14 @@ import { ChangeForm } from '../kit/change-form.tsx';
 import { client, send } from '../kit/connection.ts';
 import { useReading } from '../kit/reading.ts';
 import { ReadingState } from '../kit/reading-state.tsx';
-import { parseRates, RateCells, RateFields, RateHeads, typedRates } from './rates.tsx';
+import {
+  changedRates,
+  parseRates,
+  RateCells,
+  RateFields,
+  RateHeads,
+  typedRates,
+} from './rates.tsx';
 
 const TEXT = texts(
   {
@@ -98,10 +105,14 @@ function RatesDialog({ onClose, user }: RatesDialogProps): JSX.Element {
   const action = useAction();
   const typed = useSignal(typedRates(user));
   const rates = parseRates(typed.value);
+  const changed = changedRates(user, rates ?? user);
   return (
     <Dialog title={TEXT.value.dialog(user.name)} onClose={onClose}>
       <ChangeForm
-        request={rates && AUTH.userSetRates(user.name, rates)}
+        request={
+          Object.keys(changed).length > 0 ? AUTH.userSetRates(user.name, changed) : undefined
+        }
+        isUnchanged={rates !== undefined && Object.keys(changed).length === 0}
         action={action}
         button={TEXT.value.save}
         onSubmit={(call) => send(call).then(onClose)}

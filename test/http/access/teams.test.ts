@@ -199,7 +199,7 @@ test('beyond its rate in bytes, a token waits to write, but still reads, renews 
   await mail.leases.keepAlive((await mail.leases.grant('1m')).id);
   await mail.delete('a/1');
   expect(await mail.auth.self()).toMatchObject({ bytesPerSecond: 1000 });
-  await admin.auth.tokenUpdate('mail', { rules: RULES });
+  await admin.auth.tokenUpdate('mail', { bytesPerSecond: null });
   expect(await waitAfter({ value: '' })).toBe('done');
 });
 

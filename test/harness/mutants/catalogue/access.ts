@@ -183,6 +183,21 @@ export const ACCESS: readonly Mutant[] = [
     hints: [1],
   },
   {
+    id: 'O972',
+    priority: 'P1',
+    title: 'a change of a token that keeps the rules replaces them',
+    expected: ['I12', 'I14'],
+    mutations: [
+      {
+        file: 'kv/access/apply-access.ts',
+        find: "operation.keeps?.includes('rules') ? token.rules : operation.rules",
+        replace: 'operation.rules',
+      },
+    ],
+    plan: TEAMS,
+    hints: [1],
+  },
+  {
     id: 'O955',
     priority: 'P1',
     title: 'a snapshot leaves out the authors',

@@ -5,6 +5,11 @@
  * writes reach the log with a token that has expired, was revoked meanwhile, or lacks the right.
  */
 import type { AccessOperation } from '../../../../src/kv/access/access-operations.ts';
+import {
+  GRANT_FIELDS,
+  type GrantField,
+  type Keeping,
+} from '../../../../src/kv/access/kept-fields.ts';
 import type { Rules } from '../../../../src/kv/access/rules.ts';
 import type { UsersChange } from '../../../../src/kv/access/users.ts';
 import type { Choices } from '../choices.ts';
@@ -154,7 +159,7 @@ export class Admin {
     const changes: Record<typeof kind, readonly UsersChange[]> = {
       create: userCreation(user, hash),
       change: this.#options.teams?.chance(0.3)
-        ? [{ type: 'userRates', user, ...RATES }]
+        ? [{ type: 'userRates', user, ...RATES, ...this.#kept(['bytesPerSecond']) }]
         : drawn.changes,
       renew: [{ type: 'userPassword', user, password: { recipe: '', hash } }, ...drawn.changes],
       delete: drawn.rules === EVERYTHING ? [{ type: 'userDelete', user }] : drawn.changes,
@@ -184,7 +189,7 @@ export class Admin {
           ...this.#maybe('ttlMs'),
         };
       case 'change':
-        return { type: 'tokenChange', name, ...grant };
+        return { type: 'tokenChange', name, ...grant, ...this.#kept(GRANT_FIELDS) };
       case 'renew':
         return {
           type: 'tokenRenew',
@@ -217,6 +222,11 @@ export class Admin {
       'leases' in rule ? { allow: 'write', ownLeases: true } : rule,
     );
     return { rules: own, ...(teams.chance(0.3) && RATES) };
+  }
+
+  #kept(fields: readonly GrantField[]): Keeping {
+    const keeps = fields.filter(() => this.#options.teams?.chance(0.3));
+    return keeps.length === 0 ? {} : { keeps };
   }
 
   /** Half of the time, a duration that may or may not end before the token's next change. */

@@ -155,7 +155,8 @@ function accessText(operation: AccessOperation): string {
     case 'tokenCreate':
     case 'tokenChange': {
       const verb = operation.type === 'tokenCreate' ? 'create' : 'change';
-      return `${verb} token ${operation.name}: ${operation.rules.map(ruleText).join(', ')}`;
+      const kept = 'keeps' in operation ? `, but keep ${operation.keeps.join(', ')}` : '';
+      return `${verb} token ${operation.name}: ${operation.rules.map(ruleText).join(', ')}${kept}`;
     }
     case 'tokenRenew':
       return `renew token ${operation.name}`;

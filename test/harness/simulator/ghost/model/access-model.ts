@@ -22,7 +22,8 @@ interface ModelToken {
   /** When each text stops working, by the revision in which it was issued. Oldest first. */
   readonly ends: ReadonlyMap<number | undefined, number>;
   readonly rules: Rules;
-  readonly rates: string;
+  readonly ratePerSecond: number | undefined;
+  readonly bytesPerSecond: number | undefined;
   readonly isDeclared: boolean;
 }
 
@@ -44,11 +45,11 @@ function grantOf({
   ratePerSecond,
   rules,
 }: Extract<AccessOperation, { rules: Rules }>) {
-  return { rules, rates: `${ratePerSecond} ${bytesPerSecond}` };
+  return { rules, ratePerSecond, bytesPerSecond };
 }
 
-function textOf({ ends, hash, rates, rules, ttlMs }: ModelToken): string {
-  return JSON.stringify([hash, rules, rates, ttlMs, [...ends]]);
+function textOf({ bytesPerSecond, ends, hash, ratePerSecond, rules, ttlMs }: ModelToken): string {
+  return JSON.stringify([hash, rules, ratePerSecond, bytesPerSecond, ttlMs, [...ends]]);
 }
 
 /** The revision that created the token or user who has this sender's name, if any has. */
@@ -112,8 +113,12 @@ export class AccessModel {
       return 'accessChanged';
     }
     if (token === undefined) return 'tokenAbsent';
-    if (operation.type === 'tokenChange') this.#put(name, { ...token, ...grantOf(operation) });
-    else if (operation.type === 'tokenRenew') {
+    if (operation.type === 'tokenChange') {
+      const kept = Object.fromEntries(
+        (operation.keeps ?? []).map((field) => [field, token[field]]),
+      );
+      this.#put(name, { ...token, ...grantOf(operation), ...kept });
+    } else if (operation.type === 'tokenRenew') {
       const { hash, overlapMs = 0, ttlMs = token.ttlMs } = operation;
       const working = [...token.ends].filter(([, endMs]) => endMs > timeMs).slice(-4);
       const ends = new Map(
