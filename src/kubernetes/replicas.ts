@@ -2,7 +2,13 @@
 import { applyMembers } from '../cli/cluster/apply/reconciliation.ts';
 import type { UpgradeView } from '../cli/cluster/upgrade-obstacle.ts';
 import { type Client, connect, SynodError } from '../client/client.ts';
-import type { ListedToken, NewToken, Token } from '../client/routes/auth.ts';
+import {
+  isPartialRefused,
+  type ListedToken,
+  type NewToken,
+  type Token,
+} from '../client/routes/auth.ts';
+import { jsonBody } from '../client/routes/call.ts';
 import type { ClusterStatus } from '../client/routes/cluster.ts';
 import type { Quota, QuotaLimits } from '../client/routes/quotas.ts';
 import { CommandError, EXIT, UsageError } from '../process/exit-status.ts';
@@ -101,13 +107,17 @@ export class PodReplicas {
   }
 
   /** Keeps the token's secret, and so its streams and the writes that are under way. */
-  changeToken({ bytesPerSecond, name, ratePerSecond, rules }: Token): Promise<void> {
-    const rights = {
-      rules,
-      ratePerSecond: ratePerSecond ?? null,
-      bytesPerSecond: bytesPerSecond ?? null,
-    };
-    return this.#declare(`tokens.${name}`, ({ auth }) => auth.tokenUpdate(name, rights));
+  changeToken({ name, ...rights }: Token): Promise<void> {
+    const { bytesPerSecond = null, ratePerSecond = null, rules } = rights;
+    return this.#declare(`tokens.${name}`, (client) =>
+      client.auth
+        .tokenUpdate(name, { rules, ratePerSecond, bytesPerSecond })
+        .catch((error: unknown) => {
+          if (!isPartialRefused(error)) throw error;
+          // Tokens are changed before the pods are upgraded, and 0.8.0 takes only whole tokens.
+          return client.request('PUT', `/v1/access/tokens/${name}`, jsonBody(rights));
+        }),
+    );
   }
 
   async revokeToken(name: string): Promise<void> {

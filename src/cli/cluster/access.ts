@@ -1,16 +1,16 @@
 /** `synod access`: tokens, and what each of them may do. */
 import { existsSync, rmSync } from 'node:fs';
-import { SynodError } from '../../client/client.ts';
 import { durationMs } from '../../client/duration.ts';
-import type {
-  EtcdUser,
-  IssuedToken,
-  ListedToken,
-  OwnRule,
-  Permissions,
-  Rates,
-  RatesChange,
-  Rule,
+import {
+  isPartialRefused,
+  type EtcdUser,
+  type IssuedToken,
+  type ListedToken,
+  type OwnRule,
+  type Permissions,
+  type Rates,
+  type RatesChange,
+  type Rule,
 } from '../../client/routes/auth.ts';
 import { USER_MARK } from '../../kv/access/users.ts';
 import { messageOf } from '../../runtime/errors.ts';
@@ -158,7 +158,7 @@ async function changeUser(session: Session, name: string, options: RuleOptions):
 }
 
 function explainOldServer(error: unknown): never {
-  if (!(error instanceof SynodError) || error.problem.parameter !== 'partial') throw error;
+  if (!isPartialRefused(error)) throw error;
   throw new CommandError(
     EXIT.failed,
     'not changed: this replica runs a version before 0.9.0, which would remove the limits that you leave out',

@@ -1,5 +1,6 @@
 /** `client.auth`: access control, and its tokens. */
 import { argument, fields, kind, options, TEXT, WHOLE } from '../arguments.ts';
+import { SynodError } from '../errors.ts';
 import { nameSegment } from '../names.ts';
 import { CALL, DURATION, FLAG, READ, type ReadOptions } from '../options.ts';
 import type { CallOptions, Request } from '../requests.ts';
@@ -270,6 +271,10 @@ function traced(method: string, path: string, options?: AuthOptions): Request {
 /** A replica of 0.8.0 would remove the limits that are left out. It refuses `partial` instead. */
 function partial(path: string, options?: AuthOptions): Request {
   return { ...change('PUT', path, options), query: { partial: true, trace: options?.trace } };
+}
+
+export function isPartialRefused(error: unknown): boolean {
+  return error instanceof SynodError && error.problem.parameter === 'partial';
 }
 
 function tokenPath(name: string): string {
