@@ -452,9 +452,9 @@ function serveUserRates(exchange: HttpExchange): void {
     changeGrant(exchange, options, {
       fields: ['ratePerSecond', 'bytesPerSecond'],
       named,
-      operationOf: ({ rules: _, ...rates }) => ({
+      operationOf: ({ bytesPerSecond, keeps, ratePerSecond }) => ({
         type: 'usersChange',
-        change: { type: 'userRates', user, ...rates },
+        change: { type: 'userRates', user, ratePerSecond, bytesPerSecond, ...(keeps && { keeps }) },
       }),
       find: () => {
         const found = exchange.context.replica.access().users.get(user);
