@@ -35,6 +35,8 @@ export interface Source {
   readonly clock?: StateClock | undefined;
   /** Where it is stored, for `historiesAround`. Absent for a pipe, which can be read only once. */
   readonly folder?: string | undefined;
+  /** The name of a single backup in that folder. */
+  readonly file?: string;
   /** Whether the backup is a local file, which is cheap to read twice. */
   readonly isFile?: boolean;
   /** What the replay of an archive has repaired. */
@@ -122,7 +124,7 @@ function absolute(location: string): string {
 }
 
 /** What the name of a single backup, or of an archive's base, says about it. */
-function placeOf(name: string): Pick<Source, 'clock' | 'folder'> {
+function placeOf(name: string): Pick<Source, 'clock' | 'file' | 'folder'> {
   const isFile = isLocalFile(name);
   if (!isFile && !isInS3(name)) return {};
   const whole = absolute(name);
@@ -131,6 +133,7 @@ function placeOf(name: string): Pick<Source, 'clock' | 'folder'> {
     timeInName(path.basename(whole)) ??
     (isFile ? statSync(whole).mtimeMs : undefined);
   return {
+    file: path.basename(whole),
     folder: whole.replace(/(?<=\/)([\da-f]{32}\/bases\/)?[^/]*$/, ''),
     clock: wallMs === undefined ? undefined : { wallMs },
   };

@@ -86,14 +86,14 @@ export async function archivedHistory(
   };
 }
 
-/** `backups` are those of one cluster, oldest first. */
+/** `backups` are those of one cluster, in the order of their revisions. */
 export function backedUpHistory(
   store: ObjectStore,
   backups: readonly NumberedBackup[],
   { identity }: Reading,
 ): SavedHistory | undefined {
-  const [oldest, newest] = [backups[0], backups.at(-1)];
-  if (oldest === undefined || newest?.head === undefined) return undefined;
+  const newest = backups.at(-1);
+  if (newest?.head === undefined) return undefined;
   const { clusterId, revision } = newest.head;
   const stateOf =
     ({ name }: NumberedBackup): WithState =>
@@ -102,8 +102,8 @@ export function backedUpHistory(
   const states = backups.map(stateOf);
   return {
     clusterId,
-    startMs: oldest.wallMs,
-    revision: Math.max(...backups.map(({ head }) => head?.revision ?? 0)),
+    startMs: Math.min(...backups.map(({ wallMs }) => wallMs)),
+    revision,
     goesBeyond: (head) => revision > head.revision,
     firstLevel: async () => (await firstReadable(states, levelIn)) ?? Infinity,
     inherited: (limit) => inheritedIn(states, limit),

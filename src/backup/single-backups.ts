@@ -2,6 +2,7 @@
  * The single backups in a folder: `synod-TIME-nNUMBER-rREVISION-CLUSTER.backup`. The number orders
  * them, because a clock may be wrong. Old names have only the time.
  */
+import { extname } from 'node:path';
 import { StorageError } from '../storage/database/storage-error.ts';
 import { inputStream } from '../recovery/input-stream.ts';
 import type { BackupHead } from '../storage/state/backup-file.ts';
@@ -60,6 +61,38 @@ export async function identifyBackups(
     backups.push({ name, ...rest, head: head ?? (await read().catch(unlessUnreadable)) });
   }
   return backups;
+}
+
+/**
+ * The backups that users have named: files with `.backup` in their names, or with the extension of
+ * the file `like`. Only a restore reads them. `onLocked` is told of those that it cannot decrypt.
+ */
+export async function identifyNamedBackups(
+  store: ObjectStore,
+  like: string | undefined,
+  identity: Identity | undefined,
+  onLocked: (name: string, error: EncryptionError) => void,
+): Promise<readonly NumberedBackup[]> {
+  const backups: NumberedBackup[] = [];
+  const nowMs = Date.now();
+  for (const { bytes, name } of await store.files()) {
+    const isAlike = like !== undefined && extensionOf(name) === extensionOf(like);
+    if (!isAlike && !name.includes('.backup')) continue;
+    // A named pipe has no size, and opening it would wait for a writer.
+    if (bytes === 0 || NAME.test(name) || name.endsWith(PARTIAL)) continue;
+    try {
+      const head = await withBackup(readBackupIn(store, name, identity), async (one) => one.head);
+      backups.push({ name, number: 0, wallMs: head.clock?.wallMs ?? nowMs, head });
+    } catch (error) {
+      if (error instanceof EncryptionError) onLocked(name, error);
+      else unlessUnreadable(error);
+    }
+  }
+  return backups;
+}
+
+function extensionOf(name: string): string {
+  return extname(name.replace(/(\.gz|\.age)+$/, ''));
 }
 
 export function readBackupIn(store: ObjectStore, name: string, identity?: Identity): ByteStream {

@@ -16,7 +16,7 @@ import {
   type Reading,
   type SavedHistory,
 } from './saved-history.ts';
-import { identifyBackups, unlessUnreadable } from './single-backups.ts';
+import { identifyBackups, identifyNamedBackups, unlessUnreadable } from './single-backups.ts';
 import { openStore } from './stores/locations.ts';
 import type { ObjectStore } from './stores/object-store.ts';
 
@@ -54,11 +54,15 @@ export async function surroundingsOf(
   };
 }
 
-/** Looks into a folder, which is an absolute path or a URL, and ends with a slash. */
+/**
+ * Looks into a folder, which is an absolute path or a URL, and ends with a slash. `file` names the
+ * restored backup, if it is a single one.
+ */
 export async function historiesAround(
   folder: string,
   { clusterId }: BackupHead,
   reading: Reading,
+  file?: string,
 ): Promise<readonly SavedHistory[]> {
   const unseen = (place: string) => (error: unknown) => {
     unlessUnreadable(error);
@@ -70,18 +74,29 @@ export async function historiesAround(
   const ids = parent === '' ? [] : await clustersIn(await openStore(parent)).catch(unseen(parent));
   const histories: SavedHistory[] = [];
   for (const place of new Set([folder, ...ids.map((id) => `${parent}${id}/`)]))
-    histories.push(...(await historiesIn(await openStore(place), reading).catch(unseen(place))));
+    histories.push(
+      ...(await historiesIn(await openStore(place), reading, file).catch(unseen(place))),
+    );
   return histories;
 }
 
-export async function historiesIn(store: ObjectStore, reading: Reading): Promise<SavedHistory[]> {
+export async function historiesIn(
+  store: ObjectStore,
+  reading: Reading,
+  file?: string,
+): Promise<SavedHistory[]> {
   const histories: (SavedHistory | undefined)[] = [];
   for (const clusterId of await clustersIn(store)) {
     // Reading needs no manifest, and a lost one must not keep a base from being restored.
     const archive = new Archive(store, { clusterId, recipients: [] }, reading.identity);
     histories.push(await archivedHistory(archive, reading));
   }
-  const backups = await identifyBackups(store, reading.identity);
+  const named = await identifyNamedBackups(store, file, reading.identity, (name, { message }) =>
+    reading.reporter.note(`Warning: revocations in ${store.locate(name)} are not seen: ${message}`),
+  );
+  const backups = [...named, ...(await identifyBackups(store, reading.identity))].toSorted(
+    (one, other) => (one.head?.revision ?? 0) - (other.head?.revision ?? 0),
+  );
   for (const clusterId of new Set(backups.map(({ head }) => head?.clusterId))) {
     const own = backups.filter(({ head }) => head?.clusterId === clusterId);
     histories.push(backedUpHistory(store, own, reading));

@@ -2,6 +2,7 @@
 import { fail } from 'node:assert';
 import { copyFileSync, readFileSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { openArchive } from '../../src/backup/archive-manifest.ts';
 import { openWriter } from '../../src/backup/archive-writer.ts';
@@ -299,4 +300,27 @@ test('all replicas of dev --restore get the same aged and narrowed state', async
     dev.signal('SIGTERM');
     await dev.ended;
   }
+});
+
+test.each([
+  ['monday.backup', 'a-tuesday.backup'],
+  ['monday.snap', 'a-tuesday.snap.gz'],
+])('a restore of %s sees the revocations in %s', async (restoredName, laterName) => {
+  const folder = temporaryFolder();
+  const file = (name: string) => path.join(folder, name);
+  const old = await started();
+  const [leaked, kept] = [await old.add('leaked'), await old.add('kept')];
+  await old.backUp(file(restoredName));
+  await old.mark();
+  await old.backUp(file('z-between.backup'));
+  await old.admin.auth.tokenDelete('leaked');
+  const later = readFileSync(await old.backUp(path.join(temporaryFolder(), 'later')));
+  writeFileSync(file(laterName), laterName.endsWith('.gz') ? gzipSync(later) : later);
+  writeFileSync(file('notes.backup'), 'no backup');
+  writeFileSync(file('a.backup.partial'), later.subarray(0, -1));
+
+  const { said, writes } = await restored([file(restoredName)]);
+  expect(said).toContain('the token "leaked" was removed later');
+  expect(said).not.toMatch(/notes|partial/);
+  expect([await writes(leaked), await writes(kept)]).toEqual([false, true]);
 });

@@ -8,6 +8,7 @@ import { streamDurableFile } from '../../runtime/durable-file.ts';
 import type { ByteStream } from '../../recovery/backup-streams.ts';
 import {
   type Content,
+  filesAmong,
   foldersAmong,
   listInOrder,
   type ObjectStore,
@@ -72,6 +73,10 @@ export class FolderStore implements ObjectStore {
 
   async folders(): Promise<readonly string[]> {
     return foldersAmong(await this.#entriesIn(''));
+  }
+
+  async files(): Promise<readonly StoredObject[]> {
+    return filesAmong(await this.#entriesIn(''));
   }
 
   async #entriesIn(prefix: string): Promise<readonly StoredObject[]> {

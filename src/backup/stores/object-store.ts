@@ -24,6 +24,8 @@ export interface ObjectStore {
   list(prefix: string, after?: string): AsyncIterable<StoredObject>;
   /** The names of the folders at the top. */
   folders(): Promise<readonly string[]>;
+  /** The objects at the top. */
+  files(): Promise<readonly StoredObject[]>;
   remove(name: string): Promise<void>;
 }
 
@@ -69,6 +71,10 @@ export async function* listInOrder(
 
 export function foldersAmong(entries: readonly StoredObject[]): readonly string[] {
   return entries.flatMap(({ name }) => (name.endsWith('/') ? name.slice(0, -1) : []));
+}
+
+export function filesAmong(entries: readonly StoredObject[]): readonly StoredObject[] {
+  return entries.filter(({ name }) => !name.endsWith('/'));
 }
 
 export async function collect<Item>(items: AsyncIterable<Item>): Promise<Item[]> {

@@ -4,6 +4,7 @@ import type { ByteStream } from '../../recovery/backup-streams.ts';
 import {
   type Content,
   isMissing,
+  filesAmong,
   foldersAmong,
   listInOrder,
   type ObjectStore,
@@ -188,6 +189,10 @@ export class S3Store implements ObjectStore {
 
   async folders(): Promise<readonly string[]> {
     return foldersAmong(await this.#entriesIn(''));
+  }
+
+  async files(): Promise<readonly StoredObject[]> {
+    return filesAmong(await this.#entriesIn(''));
   }
 
   async #entriesIn(prefix: string): Promise<readonly StoredObject[]> {

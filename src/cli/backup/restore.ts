@@ -115,13 +115,13 @@ export async function restoreReplicas(
 }
 
 async function lookAround(
-  { folder, open }: Source,
+  { file, folder, open }: Source,
   { identity, reporter }: SourceOptions,
   { oldRights = false }: RestoreFlags,
 ): Promise<Pick<Restoring, 'highestRevision' | 'later' | 'oldestLevel'>> {
   if (folder === undefined) return {};
   const head = await withBackup(open(), async (backup) => backup.head);
-  const histories = await historiesAround(folder, head, { identity, reporter, withDatabase });
+  const histories = await historiesAround(folder, head, { identity, reporter, withDatabase }, file);
   const { readLaterRights, ...numbers } = await surroundingsOf(head, histories);
   const later = oldRights ? [] : await readLaterRights();
   for (const { doubt } of later) {

@@ -60,6 +60,12 @@ export class Destination {
         carry(() => [
           ...new Set([...objects.keys()].flatMap((name) => name.split('/', 2).slice(0, -1))),
         ]),
+      files: () =>
+        carry(() =>
+          [...objects].flatMap(([name, { length }]) =>
+            name.includes('/') ? [] : { name, bytes: length },
+          ),
+        ),
       remove: (name) =>
         carry(() => {
           if (objects.has(name)) watcher?.removes(name);
