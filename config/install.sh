@@ -77,9 +77,10 @@ check_configuration() {
 }
 
 # Runs "synod upgrade check" of the new version on the members that the installed configuration names.
+# check_configuration has already asked for listen.client.open, if that is needed.
 check_upgrade() {
   urls=$(grep -oE '"clientUrl" *: *"[^"]*' /etc/synod/config.json | sed 's/.*"//' | paste -sd ,)
-  (cd /etc/synod && "$synod" upgrade check --endpoints "$urls" --token-file admin-token \
+  (cd /etc/synod && "$synod" upgrade check --open --endpoints "$urls" --token-file admin-token \
     --cacert ca.crt --cert replica.crt --key replica.key)
 }
 

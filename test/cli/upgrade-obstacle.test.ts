@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest';
-import { upgradeObstacle, type UpgradeView } from '../../src/cli/cluster/upgrade-obstacle.ts';
+import {
+  openReplicas,
+  upgradeObstacle,
+  type UpgradeView,
+} from '../../src/cli/cluster/upgrade-obstacle.ts';
 
 const [OLD, NEW] = ['0.8.0', '0.9.0'];
 const MIGRATING = { warningCodes: [{ code: 'state_migration', values: {}, text: '' }] };
@@ -29,4 +33,14 @@ test.each<[string, readonly UpgradeView[]]>([
   ['a migration beside a new quorum', [viewOf(8, [OLD, NEW, NEW], MIGRATING)]],
 ])('a rolling upgrade is possible with %s', (_, views) => {
   expect(upgradeObstacle(views)).toBeUndefined();
+});
+
+test.each([
+  [OLD, ['tls.client', 'adminTokenFile'], [1]],
+  [OLD, ['adminTokenFile'], [1]],
+  [OLD, ['tls.client'], []],
+  [NEW, ['adminTokenFile'], []],
+])('a port of %s without %j keeps %j from starting', (version, settings, ids) => {
+  const warningCodes = [{ code: 'port_open', values: { settings }, text: '' }];
+  expect(openReplicas([viewOf(8, [version, NEW, NEW], { warningCodes })])).toEqual(ids);
 });

@@ -1,6 +1,7 @@
 /** Whether this version can replace running replicas one after the other. The chart asks too. */
 import type { ClusterStatus, Member } from '../../client/routes/cluster.ts';
 import { newestLevelOf } from '../../levels/level-versions.ts';
+import { hasCode } from '../../notices/notice.ts';
 import { levelOf, NEWEST_LEVEL, OLDEST_SERVED_LEVEL } from '../../paxos/cluster-level.ts';
 
 export interface UpgradeView extends Pick<
@@ -28,6 +29,19 @@ export function upgradeObstacle(views: readonly UpgradeView[]): string | undefin
       return `replica ${replica} has not finished its migration, which a rolling upgrade needs`;
   }
   return undefined;
+}
+
+/** The old replicas that other machines reach without a token. They need `listen.client.open`. */
+export function openReplicas(views: readonly UpgradeView[]): readonly number[] {
+  const open = views.filter(
+    ({ members, replica, warningCodes = [] }) =>
+      members.some((one) => one.id === replica && !isUpgraded(one)) &&
+      warningCodes.some(
+        (one) =>
+          hasCode(one, 'port_open') && [one.values['settings']].flat().includes('adminTokenFile'),
+      ),
+  );
+  return [...new Set(open.map(({ replica }) => replica))];
 }
 
 function hasUpgradedQuorum({ members, quorums, ready }: UpgradeView): boolean {

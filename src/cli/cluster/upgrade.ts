@@ -4,7 +4,7 @@ import { CommandError, EXIT } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
 import { countVoters, viewCluster, viewFrom, votersSentence } from './cluster-view.ts';
 import { type ChangeOptions, change } from './membership-change.ts';
-import { upgradeObstacle } from './upgrade-obstacle.ts';
+import { openReplicas, upgradeObstacle } from './upgrade-obstacle.ts';
 
 const BOTH_WAYS = [
   'with a pause: stop all replicas, and start them all with this version',
@@ -31,7 +31,10 @@ export async function upgrade({ session }: Call<object>): Promise<void> {
 }
 
 /** Asks every endpoint, because only a replica itself tells of its migration. */
-export async function check({ session }: Call<object>): Promise<void> {
+export async function check({
+  options,
+  session,
+}: Call<{ readonly open?: boolean }>): Promise<void> {
   const asked = await Promise.allSettled(session.endpoints.map((one) => viewFrom(session, one)));
   const views = asked.flatMap((one) => (one.status === 'fulfilled' && one.value) || []);
   if (views.every(({ members }) => members.length === 0)) {
@@ -44,6 +47,17 @@ export async function check({ session }: Call<object>): Promise<void> {
   }
   const obstacle = upgradeObstacle(views);
   if (obstacle !== undefined) throw new CommandError(EXIT.unhealthy, obstacle, BOTH_WAYS);
+  const open = options.open === true ? [] : openReplicas(views);
+  if (open.length > 0) {
+    throw new CommandError(
+      EXIT.unhealthy,
+      `other machines can reach replica ${open.join(', ')} without access control, and this version then starts only with listen.client.open`,
+      [
+        'turn access control on first: restart every replica with adminTokenFile',
+        'or set listen.client.open to true as you upgrade each replica, and check with:  synod upgrade check --open',
+      ],
+    );
+  }
   if (session.isJson) session.out.json({ rolling: true });
   else session.out.line('this version can replace the replicas one after the other');
 }
