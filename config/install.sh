@@ -470,6 +470,13 @@ echo $script_version | put /dev/stdin /etc/synod/installed-by
 done
 record=/etc/synod/founded/config.id
 if [ $restore = no ] && { [ -e $data/genesis.json ] || [ -e $record ]; }; then served=yes; else served=no; fi
+# Puts the cluster of the data first in the record, above those that it has replaced.
+record_cluster() {
+  [ -e $data/genesis.json ] || return 0
+  mkdir -p /etc/synod/founded
+  { setting_in clusterId $data/genesis.json; cat $record 2> /dev/null || true; } |
+    awk 'NF && !seen[$0]++' | put /dev/stdin $record
+}
 if [ $restore = yes ]; then
   install -d -m 700 -o synod -g synod /var/lib/synod
   rm -rf $data-new
@@ -478,6 +485,7 @@ if [ $restore = yes ]; then
   # After a power cut, no replica may start with half of a restore.
   [ ! -e $units/synod.service ] || systemctl disable --quiet --now synod
   sync -f $units $data-new
+  record_cluster
   if [ -e $data ]; then
     aside=$data-before-$(date -u +%Y%m%dT%H%M%SZ)
     mv $data "$aside"
@@ -485,16 +493,14 @@ if [ $restore = yes ]; then
   fi
   put "$here/config.json" /etc/synod/config.json
   mv $data-new $data
+  record_cluster
   echo "$cluster" >> /etc/synod/restored
   # A power cut must not bring the old directory back once the new replica has voted.
   sync -f $data /etc/synod
   rm -rf "$restored" $pending $working
 fi
 # The replica keeps this record itself, but an edited unit may not let it.
-if [ -e $data/genesis.json ] && [ ! -d /etc/synod/founded ]; then
-  mkdir /etc/synod/founded
-  setting_in clusterId $data/genesis.json | put /dev/stdin $record
-fi
+[ -d /etc/synod/founded ] || record_cluster
 [ $needs_restart = no ] || touch $pending
 [ $goal = livez ] || echo readyz > $pending
 backup_pending=/etc/synod/backup-restart-pending

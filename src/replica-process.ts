@@ -26,6 +26,7 @@ import { openTls, ownAddresses, tlsValidationErrors } from './process/port-certi
 import { onEndSignals, reload } from './process/signals.ts';
 import { complain } from './process/log-output.ts';
 import type { Log } from './process/log.ts';
+import { foundingProblem } from './process/founding-check.ts';
 import { guardOutput } from './process/lost-output.ts';
 import { withUsableHosts } from './process/dual-stack.ts';
 import { etcdAddressOf } from './config/etcd-settings.ts';
@@ -106,7 +107,8 @@ async function check(
   const validationErrors = tlsValidationErrors(opened.ports, ownAddresses(config));
   const broken = validationErrors.filter(({ isBroken }) => isBroken);
   if (broken.length > 0) return refuse(broken.map(({ text }) => text));
-  const problem = await accessProblem(config, hasAdminToken, opened.ports);
+  const problem =
+    foundingProblem(config) ?? (await accessProblem(config, hasAdminToken, opened.ports));
   if (problem !== undefined) return refuse([problem]);
   process.stdout.write(`the configuration of replica ${config.replicaId} is valid\n`);
   const warnings = [
@@ -140,7 +142,9 @@ async function run(
   if (opened.type === 'refused') return refuse(opened.problems);
   const read = await readIssuers(config);
   if (read.type === 'refused') return refuse(read.problems);
-  const problem = await accessProblem(config, adminToken !== undefined, opened.ports);
+  const problem =
+    foundingProblem(config) ??
+    (await accessProblem(config, adminToken !== undefined, opened.ports));
   if (problem !== undefined) return refuse([problem]);
   const jwts = new JwtIssuers();
   await jwts.use(read.issuers);

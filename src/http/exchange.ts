@@ -11,7 +11,7 @@ import type { Caching, HttpContext } from './context.ts';
 import { withTagAdvice } from './mistakes/altered-tag.ts';
 import { withMeantCommand } from './mistakes/meant-command.ts';
 import { plusHint } from './mistakes/plus-hint.ts';
-import type { Replay } from './response/outcome.ts';
+import { type Replay, withMissingData } from './response/outcome.ts';
 import { asProblem, type Json, Problem, PROBLEM_TYPE, renderProblem } from './problem.ts';
 import { type RequestHeaders, SAFE_METHODS } from './request/headers.ts';
 import { isAscii } from './request/key-encoding.ts';
@@ -300,14 +300,15 @@ export class HttpExchange implements Requester {
     if (problem.code === 'too_many_leases') context.onLimit('leases');
     if (problem.code === 'lock_queue_full') context.onLimit('lockWaiters');
     const at = this.#replay?.revision ?? revision;
-    const allowed = this.lostRight() ?? withTagAdvice(problem, this.headers.ifMatch);
+    const isProbe = this.route.spec.isProbe === true;
+    const explained = isProbe ? problem : withMissingData(problem, context.replica);
+    const allowed = this.lostRight() ?? withTagAdvice(explained, this.headers.ifMatch);
     const isPrivate = allowed.privateId !== undefined || isRefusedAccess(allowed);
     const told = isPrivate ? allowed.privately(requestId) : allowed;
     const trace = isPrivate ? undefined : this.#traceJson();
     const whole = trace === undefined ? told : told.with({ trace });
     const headers = isPrivate ? NO_HEADERS : this.#ownHeaders();
     const hasBody = this.#hasBody || request.complete;
-    const isProbe = this.route.spec.isProbe === true;
     const refusal = { caller, requestId, revision: at, headers, hasBody, isProbe };
     refuseRequest(context, request, response, whole, refusal);
   }

@@ -305,17 +305,18 @@ function buildHost(parts: Parts): Host {
   });
 }
 
-function foundingBanOf({ foundedFile, mayFound }: Config): Notice | undefined {
+function foundingBanOf({ foundedFile: file, mayFound }: Config): Notice | undefined {
   if (!mayFound) return notice('awaiting_admission');
-  const record = foundedFile === undefined ? undefined : readFoundingRecord(foundedFile);
-  return record && notice('data_missing', { ...record });
+  if (file === undefined) return undefined;
+  const record = readFoundingRecord(file);
+  return record && notice('data_missing', { file, clusterId: record.clusterId ?? '(id unknown)' });
 }
 
 /** A failure does not stop the replica, since the folder of its configuration may be read-only. */
 function recordFounding({ config, logger }: ServerOptions, { clusterId }: Membership): void {
   const { foundedFile: file, replicaId } = config;
   try {
-    if (file !== undefined) writeFoundingRecord({ file, clusterId }, replicaId);
+    if (file !== undefined) writeFoundingRecord(file, clusterId, replicaId);
   } catch (error) {
     logger.warn(
       { err: error },

@@ -86,6 +86,8 @@ const SCRIPT = `
   synod export > restored-before.ndjson
   synod put after-the-restore 1
   ssh 10.0.0.1 sudo sh 10.0.0.1/install.sh --restore | grep 'already installed'
+  on 10.0.0.1 'head -n 1 /etc/synod/founded/config.id | grep -qf - /var/lib/synod/replica/genesis.json'
+  on 10.0.0.1 'tail -n +2 /etc/synod/founded/config.id | grep -qf - /var/lib/synod/replica-before-*/genesis.json'
   synod export > seen-moved.ndjson
 
   for id in 1 2 3; do

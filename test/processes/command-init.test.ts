@@ -1,6 +1,15 @@
 /** `synod init`, contexts, and the commands that an operator uses on such a cluster. */
 import { X509Certificate } from 'node:crypto';
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -135,12 +144,64 @@ test('a cluster is founded once: one replica rejoins, but none starts empty unle
   remove('founded', 1, 2);
   const empty = await serve(said);
   await empty[2]?.printed(`127.0.0.1-${port + 20}/founded/config.id on every machine`);
-  expect(await run('put other 1 --timeout 1s')).toMatchObject({ status: 5 });
+  expect(await run(`put other 1 --timeout 3s --endpoints ${hosts[2]}`)).toMatchObject({
+    status: 5,
+    stderr: expect.stringContaining('this replica has no data'),
+  });
   await stop(empty);
 
   remove('founded', 3);
   await serve(said);
   expect(await run('get kept --timeout 60s')).toMatchObject({ status: 3 });
+});
+
+test('the data of a cluster that a restore has replaced serves only on purpose', async () => {
+  const { cwd, output, run, serve } = operator();
+  const port = await freeBasePort();
+  const said = await output(`init 127.0.0.1:${port}`);
+  const file = (name: string) => path.join(cwd, `synod-cluster/127.0.0.1-${port}`, name);
+  const record = file('founded/config.id');
+  const first = await serve(said);
+  await output('put kept old --timeout 60s');
+  await output('backup one.backup');
+  await stop(first);
+  // As with data of a version that wrote no record.
+  rmSync(record);
+  await output('init --restore one.backup');
+  const [oldest = ''] = readdirSync(file('data')).filter((name) => name.includes('-before-'));
+  await output('init --restore one.backup');
+  const restored = await serve(said);
+  await output('put kept new --timeout 60s');
+  await stop(restored);
+
+  rmSync(file('data/replica'), { recursive: true });
+  renameSync(file(`data/${oldest}`), file('data/replica'));
+  const before = readFileSync(record, 'utf8');
+  for (const flag of [' --check', '']) {
+    expect(await run(`serve --config ${file('config.json')}${flag}`)).toMatchObject({
+      status: 2,
+      stderr: expect.stringMatching(/has replaced.*delete \S+config.id on every machine/),
+    });
+  }
+  expect(readFileSync(record, 'utf8')).toBe(before);
+  rmSync(record);
+  await serve(said);
+  expect(await output('get kept --timeout 60s')).toBe('old');
+});
+
+test('a founding record that is empty, or cannot be read, is explained', async () => {
+  const { cwd, output, run, serve } = operator();
+  const port = await freeBasePort();
+  const said = await output(`init 127.0.0.1:${port}`);
+  const file = (name: string) => path.join(cwd, `synod-cluster/127.0.0.1-${port}`, name);
+  writeFileSync(file('founded'), '');
+  expect(await run(`serve --config ${file('config.json')}`)).toMatchObject({
+    status: 2,
+    stderr: expect.stringMatching(/^configuration: foundedFile: cannot read .*\n$/),
+  });
+  writeFileSync(file('empty.id'), '');
+  const [replica] = await serve(said, '--founded-file', file('empty.id'));
+  await replica?.printed('belongs to cluster (id unknown), so');
 });
 
 test('status and health name a missing founder, and a change that waits for a restart', async () => {

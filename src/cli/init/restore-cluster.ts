@@ -12,6 +12,7 @@ import type { Config } from '../../config/settings-schema.ts';
 import { SYNOD } from '../../dev/called-as.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { openScratch } from '../../recovery/scratch-directory.ts';
+import { clusterIdIn, writeFoundingRecord } from '../../storage/directory/founding-record.ts';
 import { dataWarnings } from '../backup/new-member.ts';
 import { restoreReplicas } from '../backup/restore.ts';
 import type { RestoreFlags } from '../backup/source-options.ts';
@@ -161,8 +162,12 @@ function settingsOf(
 function placeData(place: string, data: string, clusterId: string, isHere: boolean): void {
   if (isHere) {
     const replica = path.join(place, 'data', 'replica');
+    const record = path.join(place, 'founded', 'config.id');
+    const old = clusterIdIn(replica);
+    if (old !== undefined) writeFoundingRecord(record, old, 0);
     if (existsSync(replica)) move(replica, `${replica}-before-${clusterId}`);
-    return move(data, replica);
+    move(data, replica);
+    return writeFoundingRecord(record, clusterId, 0);
   }
   for (const name of readdirSync(place).filter((one) => one.startsWith(`${RESTORED}-`))) {
     rmSync(path.join(place, name), { recursive: true });

@@ -12,6 +12,7 @@ import type {
 } from '../../kv/answer.ts';
 import { MAX_DELETED_KEYS } from '../../kv/apply-context.ts';
 import { MEMORY_REFUSAL, RESPONSE_REFUSAL } from '../../replica/capacity/memory-pressure.ts';
+import { hasCode, type Notice } from '../../notices/notice.ts';
 import { unreachable } from '../../runtime/assert.ts';
 import { destinationRefusal } from '../backups/refusals.ts';
 import { noQuota, quotaExceeded, tooManyQuotas } from '../quotas/refusals.ts';
@@ -71,6 +72,21 @@ const UNKNOWN: Readonly<Record<Unknown, readonly [ProblemCode, string]>> = {
 export function notDone(reason: NotDoneReason): Problem {
   const [code, detail] = NOT_DONE[reason];
   return new Problem(code, detail);
+}
+
+/** Says so if waiting may not help. Names no cluster or path, since the caller may have no token. */
+export function withMissingData(
+  problem: Problem,
+  replica: { status(): { readonly reasonCodes: readonly Notice[] } },
+): Problem {
+  if (problem.code !== 'not_ready') return problem;
+  const { reasonCodes } = replica.status();
+  if (!reasonCodes.some((one) => hasCode(one, 'data_missing', 'awaiting_admission')))
+    return problem;
+  return problem.withDetail(
+    'this replica has no data, and waits for its cluster: use another replica. If most have lost ' +
+      'their data, mount their disks or restore a backup. /readyz?verbose says more',
+  );
 }
 
 export function unknownOutcome(reason: Unknown): Problem {
