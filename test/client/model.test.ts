@@ -158,7 +158,7 @@ test.each(SEEDS)('seed %i: a current mirror shows what its token may read', asyn
     if (random.chance(0.1)) changeRights();
   };
   cluster.write(KEYS.map((key) => [key, '0']));
-  const mirror = await settled(store.json().mirror('m/'));
+  const mirror = await settled(store.json().mirror('m/', { allowPartial: true }));
   const listedWith = ({ hidden }: { readonly hidden: readonly string[] }): string =>
     stateOf({
       get: (key) =>

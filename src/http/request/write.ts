@@ -85,7 +85,8 @@ export function whenApplied(
 ): void {
   exchange.context.replica.read({ consistency: 'local', minRevision, deadlineMs }, ({ type }) => {
     if (type === 'refused') exchange.refuse(unknownOutcome('deadline'));
-    else exchange.attempt(done);
+    // The host learns of the slot's tokens only after the replica has answered its requests.
+    else queueMicrotask(() => exchange.attempt(done));
   });
 }
 
