@@ -75,7 +75,7 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
         replace: 'yield 0;',
       },
     ],
-    hints: [4],
+    hints: [150],
   },
   {
     id: 'O155',
