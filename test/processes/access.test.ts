@@ -1,7 +1,8 @@
 /** Access control in a cluster of real replicas: one admin token, and tokens that all of them know. */
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { layOutCluster } from '../support/cluster.ts';
@@ -74,10 +75,10 @@ test('every replica asks for tokens, and a revoked one is refused and cut off', 
   }
 
   const [block = ''] = /(?<=```sh admin\n)[^]*?(?=```)/.exec(readFileSync(PAGE, 'utf8')) ?? [];
-  const script = block
-    .replace('$(cat admin.token)', ADMIN)
-    .replaceAll('http://127.0.0.1:7600', first.clientUrl);
-  const printed = execFileSync('sh', ['-euc', script], { encoding: 'utf8', stdio: 'pipe' });
+  const script = block.replaceAll('http://127.0.0.1:7600', first.clientUrl);
+  const cwd = temporaryFolder();
+  writeFileSync(`${cwd}/admin.token`, `${ADMIN}\n`, { mode: 0o600 });
+  const printed = execFileSync('sh', ['-euc', script], { cwd, encoding: 'utf8', stdio: 'pipe' });
   expect(printed).toContain('"key":"app/name"');
 
   const watches = await Promise.all(

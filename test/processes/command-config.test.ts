@@ -303,7 +303,7 @@ test('export, edit and import writes only the edit, and a live key keeps its lea
   await store.register('i/live', 'blue');
   await store.put('i/short', 'x', { ttlMs: 600_000 });
   write('i.ndjson', (await run('export i/')).stdout.replaceAll('blue', 'red'));
-  expect(await run('import i.ndjson')).toMatchObject(failure(4, 'it has a lease: i/live'));
+  expect(await run('import i.ndjson')).toMatchObject(failure(4, 'it has a lease or a TTL: i/live'));
   const { items } = await store.kv.range({ prefix: 'i/' });
   expect(items.map(({ version }) => version)).toEqual([2, 1, 1, 1]);
   const marks = await run(

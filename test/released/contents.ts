@@ -17,7 +17,10 @@ const LEASE = z.object({ id: z.string(), keys: z.array(z.unknown()) });
 const HISTORY = z.object({ items: z.array(z.unknown()).optional() });
 /** The fields that 0.8.0 had. */
 const AUTHOR = z.object({ type: z.string(), name: z.string() });
-const AUTHORSHIP = z.object({ authors: z.array(AUTHOR).optional(), notes: z.unknown().optional() });
+const AUTHORSHIP = z.object({
+  authors: z.array(AUTHOR.nullable()).optional(),
+  notes: z.unknown().optional(),
+});
 const LOCK = z.object({ fence: z.number() });
 
 const TOKENS = z.object({
