@@ -61,6 +61,11 @@ export function* envEntries(file: string): Iterable<Entry> {
     const bare = value === undefined ? (take(BARE) ?? '') : '';
     if (/\r(?!$)/.test(bare))
       throw refusedAt(from, 'there is a carriage return inside', 'use one kind of line ending');
-    yield { name, text: value ?? bare.replace(/[ \t]#.*/s, '').trim(), line: from };
+    yield {
+      name,
+      text: value ?? bare.replace(/[ \t]#.*/s, '').trim(),
+      isLiteral: false,
+      line: from,
+    };
   }
 }

@@ -1,7 +1,8 @@
 /** Tells a file's format from its name. */
 import path from 'node:path';
 
-export type FileFormat = 'env' | 'json' | 'yaml' | 'export';
+export type SettingsFormat = 'env' | 'json' | 'yaml';
+export type FileFormat = SettingsFormat | 'export';
 
 const NAMES: readonly (readonly [RegExp, FileFormat])[] = [
   [/\.jsonc?$/i, 'json'],

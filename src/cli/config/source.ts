@@ -1,21 +1,20 @@
 /** Reads the source of `synod diff` and `synod apply`: the keys that there should be. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
-import { messageOf } from '../../runtime/errors.ts';
-import { fileText } from '../../config/text-encoding.ts';
+import { decoderFor } from '../../config/text-encoding.ts';
 import { isObject } from '../../client/json.ts';
-import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
+import { UsageError } from '../../process/exit-status.ts';
 import { printable } from '../../process/terminal-text.ts';
 import { readInput } from '../input.ts';
 import { ImportFile } from '../keys/import-file.ts';
 import { FAILED_EXPORT } from '../keys/import-json.ts';
 import type { Output } from '../output.ts';
-import { type Entry, refusedAt, refuseRepeated } from './entry.ts';
-import { envEntries } from './env-file.ts';
+import { type Entry, inFile, refusedAt } from './entry.ts';
 import { readFolder } from './folder-reader.ts';
 import { type FileFormat, formatOfName } from './formats.ts';
 import { isLeftover } from './names.ts';
 import { checkPrefix } from './prefixes.ts';
+import { fileEntries } from './settings-file.ts';
 
 export interface SourceOptions {
   readonly prefix?: string;
@@ -25,6 +24,8 @@ export interface SourceOptions {
 export interface Wanted {
   readonly key: Buffer;
   readonly value: Buffer;
+  /** In a JSON, YAML or `.env` file: see `Entry`. */
+  readonly isLiteral?: boolean;
   readonly contentType?: string | undefined;
   /** In an export: the key had a lease or a TTL. */
   readonly expires?: boolean;
@@ -51,34 +52,22 @@ export async function readSource(
       `say what ${name === '-' ? 'the input' : name} is:  --format env, json, yaml or export`,
     );
   const bytes = name === '-' ? await readInput() : readFileSync(name);
-  const content = named === 'export' ? '' : textIn(name, bytes);
-  try {
-    const isExported =
-      named === 'export' || (options.format === undefined && named === 'json' && isExport(content));
-    if (isExported) return await inExport(bytes, options, out);
-    const prefix = prefixOf(options);
-    const entries = await entriesIn(named, content);
-    const seen = new Map<string, number>();
-    const keys = Array.from(entries, ({ line, name: relative, text }) => {
-      refuseRepeated(seen, relative, line);
-      if (/\p{Surrogate}/u.test(relative + text))
-        throw refusedAt(line, 'this is half of a surrogate pair, and no Unicode text');
-      return { key: Buffer.from(prefix + relative), value: Buffer.from(text), line };
+  const isExported =
+    named === 'export' ||
+    (options.format === undefined &&
+      named === 'json' &&
+      isExport(decoderFor(bytes, false).decode(bytes)));
+  if (isExported)
+    return inExport(bytes, options, out).catch((error: unknown) => {
+      throw inFile(name, error);
     });
-    return { format: named, prefix, keys };
-  } catch (error) {
-    if (!(error instanceof CommandError) || error instanceof UsageError) throw error;
-    throw new CommandError(error.status, `${name}, ${error.message}`, error.hints);
-  }
+  const prefix = prefixOf(options);
+  const entries = await fileEntries(name, named, bytes);
+  return { format: named, prefix, keys: entries.map((entry) => wantedOf(prefix, entry)) };
 }
 
-function textIn(name: string, bytes: Uint8Array): string {
-  try {
-    const text = fileText(name === '-' ? 'the input' : name, bytes);
-    return text.includes('\n') ? text : text.replaceAll('\r', '\n');
-  } catch (error) {
-    throw new CommandError(EXIT.failed, messageOf(error));
-  }
+function wantedOf(prefix: string, { isLiteral, line, name, text }: Entry): Wanted {
+  return { key: Buffer.from(prefix + name), value: Buffer.from(text), isLiteral, line };
 }
 
 function prefixOf({ prefix }: SourceOptions): string {
@@ -86,12 +75,6 @@ function prefixOf({ prefix }: SourceOptions): string {
     throw new UsageError('say where the keys belong, as in:  --prefix app/');
   checkPrefix(prefix);
   return prefix;
-}
-
-async function entriesIn(format: FileFormat, text: string): Promise<Iterable<Entry>> {
-  if (format === 'env') return envEntries(text);
-  const { jsonEntries, yamlEntries } = await import('./tree-reader.ts');
-  return format === 'json' ? jsonEntries(text) : yamlEntries(text);
 }
 
 function inFolder(folder: string, options: SourceOptions, out: Output): Source {

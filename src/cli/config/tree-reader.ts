@@ -19,6 +19,7 @@ import {
   type YAMLMap,
 } from 'yaml';
 import { type Entry, refusedAt, refuseRepeated } from './entry.ts';
+import { literalType } from './yaml-literal.ts';
 
 const TOP = 'expected an object with names and values';
 const JSON_LITERAL = /^(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)$/;
@@ -49,7 +50,13 @@ export function jsonEntries(text: string): Iterable<Entry> {
         .slice(value.offset, value.offset + value.length)
         .replaceAll('\r\n', '\n');
       if (value.type === 'object') yield* entriesOf(value, `${name}/`);
-      else yield { name, line, text: value.type === 'string' ? String(value.value) : written };
+      else
+        yield {
+          name,
+          line,
+          text: value.type === 'string' ? String(value.value) : written,
+          isLiteral: value.type !== 'string',
+        };
     }
   }
   return entriesOf(root, '');
@@ -130,6 +137,9 @@ export function yamlEntries(text: string): Iterable<Entry> {
           name: path + name,
           line,
           text: isSeq(value) ? jsonOf(value, depth) : scalarText(value),
+          isLiteral:
+            !isScalar(value) ||
+            (value.type === 'PLAIN' && !value.tag && literalType(scalarText(value)) !== undefined),
         };
     }
   }
