@@ -19,6 +19,7 @@ import { type Check, runCheck } from './bench/etcdctl-checks.ts';
 import { type Fault, timeFailovers } from './bench/failover.ts';
 import { measureGrowth } from './bench/growth.ts';
 import { measureIdle } from './bench/idle.ts';
+import { measureInputs } from './bench/input-growth.ts';
 import { hasFailed, measureTurns } from './bench/long-turns.ts';
 import { measureManyKeys } from './bench/many-keys.ts';
 import { type BenchOptions, type Measure, parseOptions } from './bench/options.ts';
@@ -240,7 +241,9 @@ class Bench {
 
   async #growth(): Promise<void> {
     const isQuick = this.#options.quick === true;
-    this.#report.growth = await measureGrowth(join(this.#directory, 'growth'), isQuick);
+    const { rows } = this.#options;
+    this.#report.growth = await measureGrowth(join(this.#directory, 'growth'), isQuick, rows);
+    this.#report.inputs = await measureInputs(isQuick, rows);
   }
 
   async #rewrites(): Promise<void> {

@@ -42,7 +42,13 @@ const FLUSH_MS = 300;
 const CALM_MS = 60_000;
 const LIMITS = { clientConnections: 30_000, watches: 30_000 };
 
-export async function measureGrowth(directory: string, isQuick: boolean): Promise<Growth[]> {
+export async function measureGrowth(
+  directory: string,
+  isQuick: boolean,
+  only = /(?:)/,
+): Promise<Growth[]> {
+  const subjects = SUBJECTS.filter(({ what }) => only.test(what));
+  if (subjects.length === 0) return [];
   useCredentials({ token: ADMIN_TOKEN });
   const systems = await Promise.all([
     start(join(directory, 'few')),
@@ -51,7 +57,7 @@ export async function measureGrowth(directory: string, isQuick: boolean): Promis
   useCredentials({});
   const scale = isQuick ? 1 / FACTOR : 1;
   const rows: Growth[] = [];
-  for (const { gather, operation, usual: full, what } of SUBJECTS) {
+  for (const { gather, operation, usual: full, what } of subjects) {
     const usual = full * scale;
     const sideOf = async (system: SynodSystem, count: number): Promise<Side> => ({
       system,

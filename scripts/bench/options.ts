@@ -72,7 +72,7 @@ const MEASURES_OF_OPTION: Readonly<Record<string, readonly Measure[]>> = {
   'missed-changes': ['resumed'],
   watchers: ['watchers'],
   'stream-keys': ['stream'],
-  rows: ['turns', 'daily', 'zones', 'distance'],
+  rows: ['turns', 'daily', 'zones', 'distance', 'growth'],
 };
 
 const CALM_PARTS = ['killed', 'frozen', 'cut', 'stop', 'transfer', 'busy', 'grouped'] as const;
@@ -106,7 +106,7 @@ export interface BenchOptions extends CheckPlan, CatchUpPlan, ResumePlan {
   /** For the measures `watchers` and `stream`. */
   readonly watchers: number;
   readonly streamKeys: number;
-  /** For `daily`, `zones`, `distance` and `turns`: only the rows in which this is found. */
+  /** For `daily`, `zones`, `distance`, `growth` and `turns`: only the rows in which this is found. */
   readonly rows: RegExp | undefined;
   readonly directory: string | undefined;
   readonly json: string | undefined;
@@ -145,7 +145,7 @@ const EPILOGUE = `Measures:
   failover      time without writes after the leader is lost
   calm          errors and pauses of plain clients: leader changes, a busy machine
   many          Synod with many keys, beside Synod with few
-  growth        the cost of an operation among many watches, locks, tokens and so on
+  growth        the cost of an operation among many watches, locks and so on, and of large inputs
   rewrites      disk and memory while keys are overwritten
   snapshot      puts while a replica receives a snapshot
   catch-up      a follower that has missed writes, to its first linearizable read
@@ -245,7 +245,7 @@ function benchCommand(): StrictCommand {
     .option('--stream-keys <N>', 'number of keys for "stream"', count, 1_000_000)
     .option(
       '--rows <pattern>',
-      `only the rows of "daily", "zones", "distance" or "turns" that match, such as 'lease.*gRPC'`,
+      `only the rows of "daily", "zones", "distance", "growth" or "turns" that match, such as 'lease.*gRPC'`,
       patternOf,
     )
     .option(
@@ -296,7 +296,7 @@ function selectsNoRow(
   measures: readonly Measure[],
   { replicas, rows }: Pick<Flags, 'replicas' | 'rows'>,
 ): boolean {
-  if (rows === undefined || measures.includes('turns')) return false;
+  if (rows === undefined || measures.includes('turns') || measures.includes('growth')) return false;
   const daily = measures.some((one) => one === 'daily' || one === 'zones')
     ? Object.keys(dailyRows(replicas))
     : [];

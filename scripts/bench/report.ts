@@ -13,6 +13,7 @@ import { checksText } from './etcdctl-checks.ts';
 import type { FailoverTimes } from './failover.ts';
 import { type Growth, growthText } from './growth.ts';
 import { type IdleCost, idleCostsOf, idleWakeUpsOf } from './idle.ts';
+import { type InputGrowth, inputGrowthText } from './input-growth.ts';
 import { median } from './latency.ts';
 import { loadText } from './load-table.ts';
 import { type LongTurn, turnsText } from './long-turns.ts';
@@ -34,6 +35,7 @@ export interface Report extends Measured {
   wear?: readonly Costs[];
   calm?: readonly CalmResult[];
   growth?: readonly Growth[];
+  inputs?: readonly InputGrowth[];
   rewrites?: readonly Rewrites[];
   snapshot?: SnapshotCost;
   deliveries?: readonly Delivery[];
@@ -82,6 +84,7 @@ export function reportParts(report: Report): Readonly<Record<string, string>> {
     checks: ifMeasured(report.checks, checksText),
     many: ifMeasured(report.manyKeys, manyKeysText),
     growth: ifMeasured(report.growth, growthText),
+    inputs: ifMeasured(report.inputs, inputGrowthText),
     compaction: compactionText(report.rewrites, report.snapshot),
     'catch-up': ifMeasured(report.catchUps, catchUpText),
     resumed: ifMeasured(report.resumed, (resumed) => resumedText(resumed, report.options)),
