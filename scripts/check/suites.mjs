@@ -125,6 +125,7 @@ export const SUITES = {
       'nghttp',
       'nginx',
       'patroni',
+      'prometheus',
       'promtool',
       'python-etcd3',
       'traefik',
