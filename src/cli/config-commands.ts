@@ -91,6 +91,7 @@ function withSource(command: StrictCommand): StrictCommand {
   command.option('--prefix <prefix>', 'where the keys are, such as app/');
   return withAll(command, 'the whole cluster, in place of a prefix')
     .option('--prune', 'delete the keys of the prefix that the source lacks')
+    .option('--upper', 'in a .env file, PORT may change the key "port", as in "render --upper"')
     .addOption(formatOption('of the file (default: by its name)', 'env', 'json', 'yaml', 'export'));
 }
 

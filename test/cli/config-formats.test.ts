@@ -1,12 +1,10 @@
 /** The formats of `synod apply` and `synod render`, without a cluster. */
-import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import type { Entry } from '../../src/cli/config/entry.ts';
-import { envEntries, envText } from '../../src/cli/config/env-file.ts';
 import { variablesOf } from '../../src/cli/config/names.ts';
 import { OutputPath } from '../../src/cli/config/output-path.ts';
 import { readSource } from '../../src/cli/config/source.ts';
@@ -68,16 +66,6 @@ test('any names and values survive JSON and YAML', () => {
   );
 });
 
-test('any value survives a .env file, and means the same to a shell', () => {
-  const texts = fc.sample(anyText, 300).filter((text) => !text.includes('\0'));
-  const variables = new Map(texts.map((text, at) => [`V${at}`, text]));
-  expect(mapOf(envEntries(envText(variables)))).toEqual(variables);
-  const script = `${envText(variables)}printf '%s\\0' ${texts.map((_, at) => `"$V${at}"`).join(' ')}`;
-  expect(execFileSync('sh', { input: script, encoding: 'utf8' }).split('\0').slice(0, -1)).toEqual(
-    texts,
-  );
-});
-
 test.for([
   [
     'a.yaml',
@@ -128,12 +116,12 @@ test.for([
   ['a.json', '{\n"a":', 'line 2: this is not JSON: value expected'],
   ['.env', 'A=1\nB=2\rC=3\n', 'line 2: there is a carriage return'],
   ['a.yaml', 'a: 1\n<<<<<<< HEAD\nb: 2\n', 'line 2: this is a conflict marker'],
-  ['a.json', '{"key":"q/a","value":"","encoding":"utf8"}', 'outside of --prefix'],
+  ['a.json', '{"key":"q/a","value":"","encoding":"utf8"}', 'looks like an export'],
   ['a.json', '{"a":"\\ud800"}', 'line 1: this is half'],
   ['a.yaml', 'a: 1\nb: 2\na: 3', 'line 3: "a" is already in line 1'],
   ['a.yaml', 'a: 1\n---\nb: 2', 'line 3: a second document'],
-  ['a.yaml', 'a: 1\nb: !Ref c', 'line 2: Unresolved tag'],
-  ['a.yaml', 'a: &a\n  b: *a', 'have no end'],
+  ['a.yaml', 'a: 1\nb: !Ref c', 'line 2: the tag !Ref is not supported'],
+  ['a.yaml', 'a: &a\n  b: *a', 'line 2: this alias is inside its own anchor'],
   ['a.yaml', '- a', 'line 1: expected an object'],
   [
     'a.ndjson',

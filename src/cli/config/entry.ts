@@ -18,16 +18,28 @@ export function refusedAt(
   return new CommandError(EXIT.failed, `line ${line}: ${problem}`, hints);
 }
 
+export function fileName(name: string): string {
+  return name === '-' ? 'the input' : printable(name);
+}
+
 /** Puts the file's name in front of an error of `refusedAt`. */
 export function inFile(name: string, error: unknown): unknown {
   if (!(error instanceof CommandError) || error instanceof UsageError) return error;
-  const file = name === '-' ? 'the input' : printable(name);
-  return new CommandError(error.status, `${file}, ${error.message}`, error.hints);
+  return new CommandError(error.status, `${fileName(name)}, ${error.message}`, error.hints);
 }
 
 export function refuseRepeated(seen: Map<string, number>, name: string, line: number): void {
   const first = seen.get(name);
-  if (first !== undefined)
-    throw refusedAt(line, `"${name}" is already in line ${first}`, 'keep one of them');
+  if (first !== undefined) throw repeated(name, line, first);
   seen.set(name, line);
+}
+
+export function repeated(name: string, line: number, first: number): CommandError {
+  return refusedAt(line, `"${printable(name)}" is already in line ${first}`, 'keep one of them');
+}
+
+export function newlinesIn(text: string): number {
+  let count = 0;
+  for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) count += 1;
+  return count;
 }

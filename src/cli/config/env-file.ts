@@ -1,32 +1,21 @@
-/**
- * Reads and writes `.env` files. Nothing is expanded. What is written means the same to a shell and
- * to systemd.
- */
-import { type Entry, refusedAt } from './entry.ts';
+/** Reads `.env` files. Nothing is expanded. */
+import { type Entry, newlinesIn, refusedAt } from './entry.ts';
+import { Tally } from './file-limits.ts';
 
-const BLANK = /\s*(?:#[^\n]*\s*)*/y;
+const BLANK = /\s+|#[^\n]*/y;
 const NAME = /(?:export[ \t]+)?([\w.-]+)[ \t]*=/y;
-const SINGLE = /[ \t]*'([^']*)'/y;
-const OPENING = /[ \t]*["']/y;
+const VERBATIM = /[ \t]*('[^']*'|`[^`]*`)/y;
+const OPENING = /[ \t]*["'`]/y;
 const BARE = /[^\n]*/y;
 const END = /[ \t\r]*(?:#[^\n]*)?(?=\n|$)/y;
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', '\n': '' };
-
-export function envText(variables: ReadonlyMap<string, string>): string {
-  return Array.from(variables, ([name, text]) => `${name}=${quoted(text)}\n`).join('');
-}
-
-function quoted(text: string): string {
-  if (/^[\w.,:/@%+=-]*$/.test(text)) return text;
-  return text.includes("'") ? `"${text.replaceAll(/["$\\`]/g, '\\$&')}"` : `'${text}'`;
-}
 
 export function* envEntries(file: string): Iterable<Entry> {
   // If only some lines end with CRLF, those inside quotes belong to their values.
   const text = /(?<!\r)\n/.test(file) ? file : file.replaceAll('\r\n', '\n');
   let [at, line] = [0, 1];
   const skip = (length: number): void => {
-    line += text.slice(at, at + length).split('\n').length - 1;
+    line += newlinesIn(text.slice(at, at + length));
     at += length;
   };
   const take = (pattern: RegExp): string | undefined => {
@@ -36,19 +25,22 @@ export function* envEntries(file: string): Iterable<Entry> {
     return part;
   };
   const inQuotes = (from: number): string | undefined => {
-    const single = take(SINGLE);
-    const opening = single === undefined ? take(OPENING) : undefined;
-    if (opening === undefined) return single;
+    const verbatim = take(VERBATIM)?.slice(1, -1);
+    const opening = verbatim === undefined ? take(OPENING) : undefined;
+    if (opening === undefined) return verbatim;
     let end = at;
     while (end < text.length && text[end] !== '"') end += text[end] === '\\' ? 2 : 1;
-    if (end >= text.length || opening.endsWith("'"))
+    if (end >= text.length || !opening.endsWith('"'))
       throw refusedAt(from, 'the quote is never closed');
     const inside = text.slice(at, end);
     skip(inside.length + 1);
     return inside.replaceAll(/\\([nrt\n"$\\`])/g, (_, next: string) => ESCAPES[next] ?? next);
   };
-  for (take(BLANK); at < text.length; take(BLANK)) {
+  const tally = new Tally();
+  while (at < text.length) {
+    if (take(BLANK) !== undefined) continue;
     const from = line;
+    tally.add(from);
     const name = take(NAME);
     if (name === undefined) throw refusedAt(from, 'expected NAME=VALUE');
     const value = inQuotes(from);

@@ -4,10 +4,9 @@ import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
 import { withPrograms } from '../coordination/run-program.ts';
 import { Follower, type FollowOptions } from './follower.ts';
-import { variablesOf } from './names.ts';
+import { MAX_VARIABLE_BYTES, variablesOf } from './names.ts';
 
-/** Linux starts no program with a longer variable. macOS allows 1 MiB for all, and Linux usually 2. */
-const MAX_VARIABLE_BYTES = 131_072;
+/** macOS allows 1 MiB for all variables, and Linux usually 2. */
 const MAX_TOTAL_BYTES = process.platform === 'linux' ? 1_900_000 : 950_000;
 const BYTES_BESIDE_VARIABLE = 10;
 

@@ -29,6 +29,9 @@ const POWERFUL = new RegExp(
 
 export const VARIABLE = /^[A-Za-z_]\w*$/;
 
+/** Linux starts no program with a longer `NAME=value`, with the zero byte at its end. */
+export const MAX_VARIABLE_BYTES = 131_072;
+
 export function isLeftover(name: string): boolean {
   return name.split('/').some((part) => LEFTOVER.test(part));
 }
@@ -70,9 +73,16 @@ export function variableOf(name: string): string {
 
 export function variablesOf(
   read: PrefixesRead,
-  { allow = [], upper = false }: VariableOptions,
+  options: VariableOptions,
 ): ReadonlyMap<string, string> {
-  const variables = new Map<string, string>();
+  return new Map(Array.from(byVariable(read, options), ([name, item]) => [name, textOf(item)]));
+}
+
+export function byVariable(
+  read: PrefixesRead,
+  { allow = [], upper = false }: VariableOptions,
+): ReadonlyMap<string, Item> {
+  const variables = new Map<string, Item>();
   for (const prefix of read.prefixes) {
     const owners = new Map<string, Item>();
     for (const [name, item] of byName({ ...read, prefixes: [prefix] })) {
@@ -95,7 +105,7 @@ export function variablesOf(
       if (item.text.includes('\0'))
         throw unusable(item, 'has a zero byte, which no variable can hold');
       owners.set(variable, item);
-      variables.set(variable, textOf(item));
+      variables.set(variable, item);
     }
   }
   return variables;

@@ -8,15 +8,16 @@ import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { shownKey } from '../keys/key-argument.ts';
 import { refuseBeside } from '../option-pairs.ts';
-import { refusedAt } from './entry.ts';
-import { isLeftover, variableOf } from './names.ts';
+import { isLeftover } from './names.ts';
 import { readPrefixes } from './prefixes.ts';
-import { readSource, type Source, type SourceOptions, type Wanted } from './source.ts';
+import { readSource, type SourceOptions, type Wanted } from './source.ts';
+import { withStoredNames } from './stored-names.ts';
 
 export interface PlanOptions extends SourceOptions {
   readonly all?: boolean;
   readonly prune?: boolean;
   readonly revision?: string;
+  readonly upper?: boolean;
 }
 
 export interface Change {
@@ -64,7 +65,7 @@ export async function makePlan({
   const changes: Change[] = [];
   const leased: Uint8Array[] = [];
   let [unchanged, skipped] = [0, 0];
-  for (const after of source.format === 'env' ? withStoredNames(source, items) : source.keys) {
+  for (const after of withStoredNames(source.keys, items, options.upper === true, session.out)) {
     const { contentType, key, value } = after;
     if (key.length === 0 || key.length > MAX_KEY_BYTES)
       throw new CommandError(
@@ -108,30 +109,6 @@ export async function makePlan({
       leased: leased.length,
     },
   };
-}
-
-/** `render` writes the key `db/host` as `db_host` or `DB_HOST`, so that variable means that key. */
-function withStoredNames({ keys, prefix }: Source, items: readonly Item[]): readonly Wanted[] {
-  const own = new Set(keys.map(({ key }) => key.toString()));
-  const stored = new Set(items.map(({ key }) => key));
-  const byVariable = new Map<string, readonly string[]>();
-  for (const { key } of items.filter((item) => !own.has(item.key))) {
-    const variable = variableOf(key.slice(prefix.length));
-    const names = [variable, variable.toUpperCase()].map((one) => prefix + one);
-    const name = names.find((one) => own.has(one));
-    if (name !== undefined) byVariable.set(name, [...(byVariable.get(name) ?? []), key]);
-  }
-  return keys.map((wanted) => {
-    const name = wanted.key.toString();
-    const [key, other] = stored.has(name) ? [] : (byVariable.get(name) ?? []);
-    if (other !== undefined)
-      throw refusedAt(
-        wanted.line ?? 0,
-        `${name.slice(prefix.length)} can mean "${key}" or "${other}"`,
-        'rename one of these keys',
-      );
-    return key === undefined ? wanted : { ...wanted, key: Buffer.from(key) };
-  });
 }
 
 function idOf(key: Uint8Array): string {

@@ -7,10 +7,10 @@ import type { Call } from '../command-tree.ts';
 import { ProcessFamily } from '../coordination/process-family.ts';
 import { parseDuration } from '../durations.ts';
 import { flagOf, refuseBeside } from '../option-pairs.ts';
-import { envText } from './env-file.ts';
+import { envText } from './env-writer.ts';
 import { Follower, type FollowOptions } from './follower.ts';
 import { formatOfName } from './formats.ts';
-import { byName, textOf, unusable, variablesOf } from './names.ts';
+import { byName, byVariable, textOf, unusable } from './names.ts';
 import { type Content, OutputPath } from './output-path.ts';
 import type { PrefixesRead } from './prefixes.ts';
 import { jsonText, yamlText } from './tree-writer.ts';
@@ -108,7 +108,7 @@ async function rendererOf(options: RenderOptions): Promise<Renderer> {
   if (format === 'env')
     return {
       isFolder: false,
-      contentOf: (read) => Buffer.from(envText(variablesOf(read, options))),
+      contentOf: (read) => Buffer.from(envText(byVariable(read, options))),
     };
   if (format !== 'json' && format !== 'yaml')
     throw new UsageError(

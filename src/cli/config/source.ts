@@ -1,20 +1,16 @@
 /** Reads the source of `synod diff` and `synod apply`: the keys that there should be. */
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { createReadStream, existsSync, statSync } from 'node:fs';
 import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
-import { decoderFor } from '../../config/text-encoding.ts';
-import { isObject } from '../../client/json.ts';
 import { UsageError } from '../../process/exit-status.ts';
 import { printable } from '../../process/terminal-text.ts';
-import { readInput } from '../input.ts';
 import { ImportFile } from '../keys/import-file.ts';
-import { FAILED_EXPORT } from '../keys/import-json.ts';
 import type { Output } from '../output.ts';
 import { type Entry, inFile, refusedAt } from './entry.ts';
 import { readFolder } from './folder-reader.ts';
-import { type FileFormat, formatOfName } from './formats.ts';
+import { type FileFormat, formatOfName, type SettingsFormat } from './formats.ts';
 import { isLeftover } from './names.ts';
 import { checkPrefix } from './prefixes.ts';
-import { fileEntries } from './settings-file.ts';
+import { checkFileSize, fileEntries } from './settings-file.ts';
 
 export interface SourceOptions {
   readonly prefix?: string;
@@ -26,6 +22,8 @@ export interface Wanted {
   readonly value: Buffer;
   /** In a JSON, YAML or `.env` file: see `Entry`. */
   readonly isLiteral?: boolean;
+  /** In a `.env` file: the part of the key before the variable's name. */
+  readonly envPrefix?: string | undefined;
   readonly contentType?: string | undefined;
   /** In an export: the key had a lease or a TTL. */
   readonly expires?: boolean;
@@ -51,23 +49,39 @@ export async function readSource(
     throw new UsageError(
       `say what ${name === '-' ? 'the input' : name} is:  --format env, json, yaml or export`,
     );
-  const bytes = name === '-' ? await readInput() : readFileSync(name);
-  const isExported =
-    named === 'export' ||
-    (options.format === undefined &&
-      named === 'json' &&
-      isExport(decoderFor(bytes, false).decode(bytes)));
-  if (isExported)
-    return inExport(bytes, options, out).catch((error: unknown) => {
+  const input = name === '-' ? process.stdin : createReadStream(name);
+  if (named === 'export')
+    return inExport(input, options, out).catch((error: unknown) => {
       throw inFile(name, error);
     });
+  const bytes = await limited(input, name, named);
+  const entries = await fileEntries(name, named, bytes, options.format !== undefined);
   const prefix = prefixOf(options);
-  const entries = await fileEntries(name, named, bytes);
-  return { format: named, prefix, keys: entries.map((entry) => wantedOf(prefix, entry)) };
+  return { format: named, prefix, keys: entries.map((entry) => wantedOf(prefix, named, entry)) };
 }
 
-function wantedOf(prefix: string, { isLiteral, line, name, text }: Entry): Wanted {
-  return { key: Buffer.from(prefix + name), value: Buffer.from(text), isLiteral, line };
+/** A pipe has no size to ask for, so this counts while it reads. */
+async function limited(
+  input: AsyncIterable<Buffer>,
+  name: string,
+  format: SettingsFormat,
+): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of input) {
+    checkFileSize(name, format, (bytes += chunk.length));
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}
+
+function wantedOf(
+  prefix: string,
+  format: SettingsFormat,
+  { isLiteral, line, name, text }: Entry,
+): Wanted {
+  const envPrefix = format === 'env' ? prefix : undefined;
+  return { key: Buffer.from(prefix + name), value: Buffer.from(text), isLiteral, envPrefix, line };
 }
 
 function prefixOf({ prefix }: SourceOptions): string {
@@ -95,28 +109,9 @@ function inFolder(folder: string, options: SourceOptions, out: Output): Source {
   return { format: 'folder', prefix, keys };
 }
 
-/** Exports of Synod, Consul and etcd are often saved as `.json`. */
-function isExport(text: string): boolean {
-  if (/^\s*\[/.test(text) || text.startsWith(FAILED_EXPORT)) return true;
-  return [text, text.trimStart().split('\n', 1)[0] ?? ''].some((part) => {
-    try {
-      const json: unknown = JSON.parse(part);
-      if (!isObject(json)) return false;
-      return (
-        (typeof json['createRevision'] === 'number' && 'value' in json) ||
-        (('key' in json || 'key64' in json) && 'value' in json && 'encoding' in json) ||
-        (Array.isArray(json['items']) && 'revision' in json && 'next' in json) ||
-        (isObject(json['header']) && 'cluster_id' in json['header'])
-      );
-    } catch {
-      return false;
-    }
-  });
-}
-
 /** An export has whole keys, so the prefix is only checked. */
 async function inExport(
-  bytes: Buffer,
+  input: AsyncIterable<Buffer>,
   { prefix: given }: SourceOptions,
   out: Output,
 ): Promise<Source> {
@@ -124,7 +119,7 @@ async function inExport(
   const file = new ImportFile(1);
   const keys: Wanted[] = [];
   const seen = new Map<string, () => number>();
-  for await (const { place, put } of file.keys([bytes])) {
+  for await (const { place, put } of file.keys(input)) {
     const key = Buffer.from(put.key64, 'base64url');
     const first = seen.get(put.key64);
     if (first !== undefined)
