@@ -123,7 +123,7 @@ test('apply refuses what one revision cannot do or undo, unless it may use batch
 
 test('a rendered prefix is private, and applying it changes nothing', async () => {
   const { at, putAll, run, write } = open();
-  await putAll({ 'c/db/host': "it's\r\n$HOME", 'c/n': '010', 'c/EMPTY': '', 'c/a.b': '关闭\n' });
+  await putAll({ 'c/db/host': "it's\n#1", 'c/n': '010', 'c/EMPTY': '', 'c/a.b': '关闭\n' });
   write('c.ndjson', (await run('export c/')).stdout);
   for (const output of [
     'c.json',
