@@ -34,6 +34,8 @@ test.for([
   ['1.', '1.', '1.0'],
   ['!!int "8080"', '8080', '8080'],
   ['!!float 1', '1.0', '1.0'],
+  ['!!float 1e3', '1e3', '1e3'],
+  ['1.5e+3', '1.5e+3', '1.5e+3'],
   ['!!bool FALSE', 'FALSE', 'false'],
   ['!!null ""', '', 'null'],
   ['!!seq [!!map {a: 1}]', '[{"a":1}]', '[{"a":1}]'],
@@ -47,7 +49,7 @@ test.for([
   ['!!str 1', '1'],
   ['! true', 'true'],
   ['!!timestamp 2001-12-14', '2001-12-14'],
-  ...['no', '010', '1_000', '0o17', '12:30', '2001-12-14'].map((text) => [text, text]),
+  ...['no', '010', '1_000', '0o17', '12e4567', '12:30', '2001-12-14'].map((text) => [text, text]),
 ])('YAML %j is a string', async ([written, text]) => {
   const entries = await read('a.yaml', `a: ${written}\nb:\n- ${written}\n`);
   expect(entries).toEqual({ a: `"${text}"`, b: `["${text}"]` });

@@ -73,8 +73,7 @@ async function jsonOf(program: string, ...args: readonly string[]): Promise<unkn
 }
 
 test.for(READERS)('%s reads what render writes', async ([, name, read], { skip }) => {
-  const program = findProgram(name);
-  if (program === undefined) return skip(`${name} is not installed`);
+  const program = findProgram(name) ?? skip(`${name} is not installed`);
   const file = path.join(temporaryFolder(), 'app.env');
   const variablesIn = async (variables: Readonly<Record<string, string>>) => {
     writeFileSync(file, envFileOf(variables));

@@ -8,6 +8,9 @@ const INTEGER = /^(?:[+-]?(?:0|[1-9]\d*)|0x[\dA-Fa-f]{1,256})$/;
 const FLOAT = /^(?:[+-]?(?:0|[1-9]\d*)\.\d*|[+-]?\.\d+)(?:[eE][+-]\d+)?$/;
 const NOT_FINITE = /^(?:[+-]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$/;
 
+/** A number in JSON and YAML 1.2, but a string in YAML 1.1, as a commit id such as `12e4567` is meant. */
+export const BARE_EXPONENT = /^-?\d+(?:[eE][+-]?|\.\d+[eE])\d+$/;
+
 export type LiteralType = 'null' | 'bool' | 'int' | 'float';
 
 /** The type that this text has without quotes, or undefined if it is a string. */

@@ -17,7 +17,7 @@ import { printable } from '../../process/terminal-text.ts';
 import { newlinesIn, refusedAt, refuseRepeated } from './entry.ts';
 import { checkDepth, SPLIT, Tally } from './file-limits.ts';
 import { type Field, malformed, type Text, type Value } from './tree.ts';
-import { literalType } from './yaml-literal.ts';
+import { BARE_EXPONENT, literalType } from './yaml-literal.ts';
 
 const STANDARD = 'tag:yaml.org,2002:';
 /** The failsafe schema has only strings, so every scalar arrives as it is written. */
@@ -159,7 +159,8 @@ function isMergeKey(key: ParsedNode): boolean {
 function textOf(node: Scalar.Parsed, tag: string | undefined, line: number): Text {
   const text = node.source;
   if (tag === undefined) {
-    const isLiteral = node.type === 'PLAIN' && literalType(text) !== undefined;
+    const isLiteral =
+      node.type === 'PLAIN' && literalType(text) !== undefined && !BARE_EXPONENT.test(text);
     return { type: isLiteral ? 'literal' : 'string', text, line };
   }
   // A date without a tag is a string too.
