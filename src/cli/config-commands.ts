@@ -14,12 +14,14 @@ export function addConfigCommands(program: StrictCommand): void {
       description: `${SOURCE} The exit status is 9 if there is a difference.`,
       examples: [
         ['diff app.yaml --prefix app/', ''],
-        ['diff config --prefix app/ --prune --brief', 'for a log that others read'],
+        ['diff config --prefix app/ --show-values | less', 'a pipe gets values only on request'],
       ],
     },
     '<source>',
   );
-  withSource(diff).option('--brief', 'show only the keys, and no values');
+  withSource(diff)
+    .option('--brief', 'show only the keys, also on a terminal')
+    .option('--show-values', 'show the values, also outside a terminal and in CI');
   runs(diff, async () => (await import('./config/diff.ts')).diff);
 
   const apply = declare(
@@ -27,7 +29,7 @@ export function addConfigCommands(program: StrictCommand): void {
     {
       usage: 'apply SOURCE --prefix P',
       summary: 'make a prefix match files, in one revision',
-      description: `${SOURCE} It writes only what differs, and leaves keys with a lease or a TTL alone.`,
+      description: `${SOURCE} It writes only what differs, and never a key with a lease or a TTL.`,
       examples: [
         ['apply app.yaml --prefix app/', ''],
         ['apply config --prefix app/ --prune', 'also delete the keys that have no file'],

@@ -3,9 +3,11 @@
  * is conditional on the revision seen when the undo was planned, so no newer value is overwritten.
  */
 import { durationMs } from './duration.ts';
-import { bytesOf, fromBase64, textOf } from './bytes.ts';
+import { type AtomicLimits, changeBytes, type Send } from './atomic-limits.ts';
+import { fromBase64, textOf } from './bytes.ts';
 import { ConditionFailed, SynodError, Unavailable } from './errors.ts';
 import { apiDuration } from './item.ts';
+import type { JsonObject } from './json.ts';
 import type { Call } from './routes/call.ts';
 import {
   type ItemJson,
@@ -14,8 +16,6 @@ import {
   type UndoEntry,
   type UndoOptions,
 } from './routes/kv.ts';
-
-export type Send = <Result>(call: Call<Result>) => Promise<Result>;
 
 export interface Step extends UndoEntry {
   /** `Date.now()` when this undo step was planned. The restored item's TTL counts from then. */
@@ -39,9 +39,6 @@ export type Skip =
 /** The outcome of undoing one key. */
 export type Result = 'restored' | 'deleted' | 'same' | Skip;
 
-/** Batch limits. A transaction allows 4 MiB and 1,000 guards and actions; each key needs two. */
-export const ATOMIC_KEYS = 500;
-export const ATOMIC_BYTES = 3 * 1024 * 1024;
 const PLAN_ATTEMPTS = 4;
 /** The content type of every key that is written through the etcd port. */
 const ETCD_TYPE = 'application/octet-stream';
@@ -139,6 +136,7 @@ function remainingMs({ atMs, before }: Step): number {
 /** Groups undo steps into transaction-sized batches. Steps with no write go to `onSkipped`. */
 export async function* batchesOf(
   steps: AsyncIterable<Step> | Iterable<Step>,
+  limits: AtomicLimits,
   onSkipped: (step: Step, result: Result) => void,
 ): AsyncIterable<readonly Step[]> {
   let batch: Step[] = [];
@@ -149,8 +147,8 @@ export async function* batchesOf(
       onSkipped(step, expected);
       continue;
     }
-    const { length } = bytesOf(JSON.stringify(step));
-    if (batch.length === ATOMIC_KEYS || (batch.length > 0 && bytes + length > ATOMIC_BYTES)) {
+    const length = changeBytes(actionOf(step));
+    if (batch.length === limits.keys || (batch.length > 0 && bytes + length > limits.bytes)) {
       yield batch;
       [batch, bytes] = [[], 0];
     }
@@ -220,7 +218,7 @@ function callOf(
   return KV.txn(JSON.stringify({ if: guards, then: batch.map(actionOf) }), { note });
 }
 
-function actionOf(step: Step): object {
+function actionOf(step: Step): JsonObject {
   const { before, key, key64 } = step;
   if (before === undefined) return { op: 'delete', key, key64 };
   return {

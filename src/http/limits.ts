@@ -9,9 +9,12 @@ import { WATCH_HOLD_MS } from '../api/outage.ts';
 import { MAX_CHANGED_KEYS, MAX_DELETED_KEYS } from '../kv/apply-context.ts';
 import {
   MAX_RESULT_BYTES,
+  MAX_TRANSACTION_PARTS,
   MAX_TRANSACTION_RANGES,
   SCANNED_PER_CHANGED,
 } from '../kv/transactions/transaction.ts';
+import { LARGE_TRANSACTIONS } from '../levels/gates.ts';
+import type { Level } from '../paxos/cluster-level.ts';
 
 export interface HttpLimits extends ApiLimits {
   readonly keyBytes: number;
@@ -102,7 +105,7 @@ export const DEFAULT_HTTP_LIMITS: HttpLimits = {
   conditionTags: 64,
   jsonBytes: 65_536,
   transactionBytes: 4_194_304,
-  transactionParts: 1000,
+  transactionParts: MAX_TRANSACTION_PARTS,
   transactionRanges: MAX_TRANSACTION_RANGES,
   resultBytes: MAX_RESULT_BYTES,
   jsonDepth: 32,
@@ -128,3 +131,12 @@ export const DEFAULT_HTTP_LIMITS: HttpLimits = {
   chunkExtensionBytes: 16_384,
   allPipelinedRequests: 16_384,
 };
+
+export const PARTS_AT_ANY_LEVEL = 1000;
+
+/** The limits that every replica of a cluster at this level has. */
+export function limitsInForce(limits: HttpLimits, level: Level): HttpLimits {
+  if (level >= LARGE_TRANSACTIONS) return limits;
+  const transactionParts = Math.min(limits.transactionParts, PARTS_AT_ANY_LEVEL);
+  return { ...limits, transactionParts };
+}

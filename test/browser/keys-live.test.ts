@@ -286,7 +286,7 @@ describe.skipIf(!hasBrowser)('undo', () => {
 
   test('warns if it is not atomic, says how far it got, and can be continued', async () => {
     const revision = await putAll(
-      Array.from({ length: 502 }, (_, at) => `steps/${at}`),
+      Array.from({ length: 5002 }, (_, at) => `steps/${at}`),
       '',
     );
     const view = await openUndo('steps/', revision);
@@ -296,8 +296,8 @@ describe.skipIf(!hasBrowser)('undo', () => {
     await view.tab.route(/v1\/txn/, (route) =>
       (sent += 1) === 2 ? route.fulfill({ status: 507, json }) : route.continue(),
     );
-    await view.press('Set back 502 keys');
-    await view.sees('is incomplete. Deleted 500 keys.');
+    await view.press('Set back 5,002 keys');
+    await view.sees('is incomplete. Deleted 5,000 keys.');
     await view.sees('No room.');
     await view.press(`Undo revision ${revision}`);
     await view.press('Set back 2 keys');

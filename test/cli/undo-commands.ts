@@ -10,6 +10,8 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 export interface User {
   readonly endpoints: string;
   readonly tokenFile?: string;
+  readonly json?: boolean;
+  readonly isTerminal?: boolean;
   /** What other clients do while the user reads the preview. */
   readonly meanwhile?: () => Promise<unknown>;
   /** The module of a mutant, whose commands throw errors of their own classes. */
@@ -24,13 +26,17 @@ export function tokenFileOf(name: string): string {
 
 /** Runs a command and confirms its preview. Returns the exit status and all that was printed. */
 export async function run<Options>(
-  { code = sessions, meanwhile, ...connection }: User,
+  { code = sessions, isTerminal, meanwhile, ...connection }: User,
   command: (call: Call<Options>) => Promise<number | void>,
   argument: string,
   options: NoInfer<Options>,
 ): Promise<string> {
   let said = '';
-  const paper: Sink = { write: (text) => ((said += String(text)), true), once: () => undefined };
+  const paper: Sink = {
+    isTTY: isTerminal,
+    write: (text) => ((said += String(text)), true),
+    once: () => undefined,
+  };
   const out = new Output(paper, paper, {});
   const session = new code.Session({ timeout: '1m', ...connection }, out, {});
   session.confirm = async () => void (await meanwhile?.());

@@ -3,7 +3,8 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { rollback } from '../../src/cli/keys/undo/rollback.ts';
 import { undo } from '../../src/cli/keys/undo/undo.ts';
 import { type Client, connect } from '../../src/client/client.ts';
-import { batchesOf, type Send, undoSteps, writeBatch } from '../../src/client/undo.ts';
+import { atomicLimits, type Send } from '../../src/client/atomic-limits.ts';
+import { batchesOf, undoSteps, writeBatch } from '../../src/client/undo.ts';
 import { CONTENT_TYPE } from '../../src/etcd/keys.ts';
 import { contenderKey } from '../../src/etcd/locks/queue-keys.ts';
 import { order } from '../http/access/tokens.ts';
@@ -14,7 +15,7 @@ let http: HttpFixture;
 let store: Client;
 
 beforeEach(async () => {
-  http = await startHttp({ drainMs: 50 });
+  http = await startHttp({ drainMs: 50, transactionParts: 1000 });
   store = connect(http.url);
   return () => http.server.close();
 });
@@ -31,6 +32,7 @@ const WAYS = {
     const steps = undoSteps(send, to + 1, { to: newest() });
     for await (const batch of batchesOf(
       steps,
+      await atomicLimits(send),
       ({ event }, why) => event === 'conflict' && skips.push(why),
     ))
       await writeBatch(send, batch, () => undefined);

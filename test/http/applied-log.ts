@@ -35,9 +35,16 @@ type Answered = (slot: Slot, answer: CommandAnswer) => void;
 export class AppliedLog {
   readonly commands: Command[] = [];
   readonly applier: Applier;
-  /** A test may change the fields of these two at any time. */
+  /** A test may change the fields of these three at any time. */
   readonly idempotencyLimits = { ...DEFAULT_REPLICA_LIMITS.idempotency };
   readonly leaseLimits = { ...DEFAULT_REPLICA_LIMITS.leases };
+  readonly limits = {
+    ...DEFAULT_REPLICA_LIMITS,
+    changedKeys: CHANGED_KEYS,
+    idempotency: this.idempotencyLimits,
+    leases: this.leaseLimits,
+    unflushedBytes: Infinity,
+  };
   readonly #store: Engine;
   readonly #cluster: Cluster;
   readonly #unanswered: Answered[] = [];
@@ -52,13 +59,7 @@ export class AppliedLog {
       },
       access: NO_ACCESS_CONTROL,
       quotas: new Map(),
-      limits: {
-        ...DEFAULT_REPLICA_LIMITS,
-        changedKeys: CHANGED_KEYS,
-        idempotency: this.idempotencyLimits,
-        leases: this.leaseLimits,
-        unflushedBytes: Infinity,
-      },
+      limits: this.limits,
       defer: queueMicrotask,
       onAnswer: (_id, slot, answer) => this.#unanswered.shift()?.(slot, answer),
       onApplied: (_slot, system) => onApplied(system),

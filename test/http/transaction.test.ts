@@ -282,7 +282,7 @@ describe('a transaction', () => {
 
   test('is refused above its limits, which the errors name', async () => {
     const refusals: readonly (readonly [object, number, string])[] = [
-      [{ then: many(1001, (at) => ({ op: 'get', key: `${at}` })) }, 413, 'transactionParts'],
+      [{ then: many(10_001, (at) => ({ op: 'get', key: `${at}` })) }, 413, 'transactionParts'],
       [{ then: many(257, () => ({ op: 'list' })) }, 413, 'transactionRanges'],
       [{ then: [{ op: 'get', key: 'k'.repeat(1537) }] }, 400, 'keyBytes'],
       [{ then: [{ op: 'put', key: 'a', value: 'v'.repeat(1_048_577) }] }, 413, 'valueBytes'],
@@ -295,7 +295,7 @@ describe('a transaction', () => {
         expect.objectContaining({ limit }),
       ]);
     }
-    const most = many(1000, (at) => ({ op: 'get', key: `${at}` }));
+    const most = many(10_000, (at) => ({ op: 'get', key: `${at}` }));
     expect((await transact({ then: most })).status).toBe(200);
   });
 

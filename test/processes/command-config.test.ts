@@ -54,16 +54,16 @@ const failure = (status: number, text: string) => ({
 
 test('apply writes what diff shows, in one revision that its undo reverses', async () => {
   const { putAll, run, store, write } = open();
-  const first = await putAll({ 'a/same': '1', 'a/text': 'one\ntwo\n', 'a/old': 'x' });
+  const first = await putAll({ 'a/same': 'v', 'a/text': 'one\ntwo\n', 'a/old': 'x' });
   // A renewal would take a revision.
   await store.register('a/live', 'here', { ttlMs: 3_600_000 });
-  write('a.yaml', 'same: 1\ntext: "one\\n2\\n"\nnew: no\nlive: other\n');
-  expect(await run('diff a.yaml --prefix a/ --prune')).toMatchObject({
+  write('a.yaml', 'same: v\ntext: "one\\n2\\n"\nnew: no\n');
+  expect(await run('diff a.yaml --prefix a/ --prune --show-values')).toMatchObject({
     ...failure(9, 'lease or a TTL: a/live'),
     stdout: 'add\ta/new\n  +no\nremove\ta/old\n  -x\nchange\ta/text\n   one\n  -two\n  +2\n',
   });
   const { status, stderr, stdout } = await run('apply a.yaml --prefix a/ --prune');
-  expect([status, stdout]).toEqual([4, expect.stringContaining('incomplete\t1 added')]);
+  expect([status, stdout]).toEqual([0, expect.stringContaining('ok\t1 added')]);
   const revision = Number(/revision (\d+)/.exec(stdout)?.[1]);
   const revisions = async () =>
     Object.fromEntries(
@@ -75,9 +75,7 @@ test('apply writes what diff shows, in one revision that its undo reverses', asy
     'a/new': revision,
     'a/live': revision - 1,
   });
-  expect(await run('diff a.yaml --prefix a/ --prune')).toMatchObject({ status: 9, stdout: '' });
-  write('b.yaml', 'same: 1\ntext: "one\\n2\\n"\nnew: no\n');
-  expect(await run('diff b.yaml --prefix a/ --prune')).toMatchObject({ status: 0, stdout: '' });
+  expect(await run('diff a.yaml --prefix a/ --prune')).toMatchObject({ status: 0, stdout: '' });
   await run(`${/To undo this: +synod (.*)/.exec(stderr)?.[1]} --yes`);
   expect(await revisions()).toMatchObject({ 'a/text': revision + 1, 'a/old': revision + 1 });
 
@@ -98,7 +96,7 @@ const settings = (count: number, value: string) =>
 
 test('apply refuses what one revision cannot do or undo, unless it may use batches', async () => {
   const { run, store, write } = open();
-  write('.env', settings(501, 'x'));
+  write('.env', settings(5001, 'x'));
   expect(await run('apply .env --prefix b/')).toMatchObject(failure(1, '--batches'));
   expect(await store.count({ prefix: 'b/' })).toBe(0);
   expect(await run('apply .env --prefix b/ --batches')).toMatchObject({
@@ -107,8 +105,8 @@ test('apply refuses what one revision cannot do or undo, unless it may use batch
   });
   // The old values just fit, and then no longer.
   for (const [bytes, status] of [
-    [5_800, 0],
-    [6_300, 1],
+    [8_200, 0],
+    [8_300, 1],
   ] as const) {
     write('.env', settings(500, 'y'.repeat(bytes)));
     await run('apply .env --prefix b/ --batches');

@@ -169,12 +169,21 @@ test('import and undo stop at a quota, say how far they got, and can be finished
   await limit(600);
   expect(await run(user, importKeys, file, {})).toMatch(/^0: /);
 
+  // Its undo is too large for one revision.
+  writeFileSync(
+    file,
+    Array.from({ length: 5100 }, (_, at) => `{"key":"a/${at}","value":"v"}\n`).join(''),
+  );
+  await limit(5100);
+  await run(user, importKeys, file, {});
   const { revision } = await store.kv.deleteRange({ prefix: 'a/' });
   const undone = (): Promise<string> => run(user, undo, `${revision}`, {});
   await limit(10);
   expect(await undone()).toMatch(/^1: .*nothing was changed: .*the quota on "a\/"/s);
-  await limit(550);
-  expect(await undone()).toMatch(/^4: .*incomplete: stopped after 500 keys: .*the quota on "a\/"/s);
-  await limit(600);
+  await limit(5050);
+  expect(await undone()).toMatch(
+    /^4: .*incomplete: stopped after 5,000 keys: .*the quota on "a\/"/s,
+  );
+  await limit(5100);
   expect(await undone()).toMatch(/^0: .*100 restored/s);
 });

@@ -4,7 +4,8 @@ import path from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { collect } from '../../src/backup/stores/object-store.ts';
 import { type Client, connect } from '../../src/client/client.ts';
-import { type Send, undoSteps, writeBatch } from '../../src/client/undo.ts';
+import type { Send } from '../../src/client/atomic-limits.ts';
+import { undoSteps, writeBatch } from '../../src/client/undo.ts';
 import { sharedCluster } from '../support/cluster.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
@@ -104,7 +105,7 @@ test('what changes between the plan and the write is left alone', async () => {
 });
 
 test('a large undo says that it is not atomic, and continues after an interruption', async () => {
-  const lines = Array.from({ length: 1_200 }, (_, at) =>
+  const lines = Array.from({ length: 5_600 }, (_, at) =>
     JSON.stringify({ key: `k${at}`, value: `${at}` }),
   );
   await synod.run(['import', '-'], { input: lines.join('\n') });
@@ -119,10 +120,10 @@ test('a large undo says that it is not atomic, and continues after an interrupti
   );
   expect(await synod.run(['undo', `${revision}`, '--yes'])).toMatchObject({
     status: 0,
-    stdout: expect.stringContaining('ok\t702 restored\t0 deleted\t500 already as before'),
+    stdout: expect.stringContaining('ok\t5,102 restored\t0 deleted\t500 already as before'),
     stderr: expect.stringContaining('too large to be atomic'),
   });
-  expect((await store.kv.count()).count).toBe(1_202);
+  expect((await store.kv.count()).count).toBe(5_602);
   for (const [at, value] of large.entries())
     expect(value.equals((await store.kv.value(`large${at}`)).body)).toBe(true);
 });

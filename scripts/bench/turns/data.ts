@@ -9,6 +9,7 @@ import { type Data, many, type Site, times } from './site.ts';
 import { expectAt, textAt } from './turn-clients.ts';
 
 export const { transactionParts: PARTS } = DEFAULT_HTTP_LIMITS;
+const FILLED_AT_ONCE = 1000;
 /** Leaves room for the key in a request of the etcd port. */
 export const LARGEST_VALUE = randomBytes(ETCD_LIMITS.requestBytes - 100);
 export const LARGE_VALUES = 40;
@@ -37,11 +38,11 @@ async function fill(
   { lease, ttl = '1h', valueBytes }: Fill,
 ): Promise<void> {
   if (lease !== undefined) await v1.json('POST /v1/leases', { body: { ttl, id: `${lease}` } });
-  await many(Math.ceil(keys / PARTS), 2, async (part) => {
-    const values = textOf(PARTS * valueBytes);
-    const then = times(Math.min(PARTS, keys - part * PARTS), (n) => ({
+  await many(Math.ceil(keys / FILLED_AT_ONCE), 2, async (part) => {
+    const values = textOf(FILLED_AT_ONCE * valueBytes);
+    const then = times(Math.min(FILLED_AT_ONCE, keys - part * FILLED_AT_ONCE), (n) => ({
       op: 'put',
-      key: `${prefix}/${part * PARTS + n}`,
+      key: `${prefix}/${part * FILLED_AT_ONCE + n}`,
       value: values.slice(n * valueBytes, (n + 1) * valueBytes),
       lease: lease?.toString(),
     }));

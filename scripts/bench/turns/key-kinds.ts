@@ -105,7 +105,7 @@ const TRANSACTIONS: readonly Kind[] = [
     const puts = times(PARTS, (n) => ({
       op: 'put',
       key: `ruled/198/${n}`,
-      value: textOf(3900),
+      value: textOf(330),
       prev: true,
     }));
     await many(2, 1, async () => {

@@ -1,16 +1,27 @@
 /** `synod apply`: writes a plan in one transaction, which fails if one of its keys has changed since. */
 import { isUtf8 } from 'node:buffer';
+import { type AtomicLimits, changeBytes } from '../../client/atomic-limits.ts';
 import { ConditionFailed } from '../../client/errors.ts';
-import { ATOMIC_BYTES, ATOMIC_KEYS } from '../../client/undo.ts';
+import type { JsonObject } from '../../client/json.ts';
 import { MAX_NOTE_BYTES } from '../../kv/authorship.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { printable } from '../../process/terminal-text.ts';
 import type { Call } from '../command-tree.ts';
-import { maxValueBytes } from '../keys/import.ts';
 import { shownKey } from '../keys/key-argument.ts';
+import { sizeText } from '../../runtime/size-text.ts';
 import { amount, keyCount } from '../progress.ts';
+import { limitsOf } from '../revision-limits.ts';
 import type { Session } from '../session.ts';
-import { type Change, keyJson, makePlan, type PlanOptions } from './plan.ts';
+import {
+  type Change,
+  firstFew,
+  keyJson,
+  makePlan,
+  type PlanOptions,
+  SHOWN_KEYS,
+  shownName,
+  WAYS_OUT,
+} from './plan.ts';
 
 interface ApplyOptions extends PlanOptions {
   readonly batches?: boolean;
@@ -18,32 +29,34 @@ interface ApplyOptions extends PlanOptions {
   readonly yes?: boolean;
 }
 
-/** More than the fields beside the key and the value, in a transaction and in a step of an undo. */
-const FIELD_BYTES = 300;
-
 export async function apply(call: Call<ApplyOptions>): Promise<void> {
   const { options, session } = call;
   const { isJson, out } = session;
   const note = noteOf(options);
-  const { changes, counts, skipped } = await makePlan(call);
-  const batches = batchesOf(changes);
+  const { changes, conflicts, counts } = await makePlan(call);
+  if (conflicts.length > 0) {
+    throw new CommandError(
+      EXIT.conditionFailed,
+      `nothing was changed, because a lease or a TTL holds ${keyCount(conflicts.length)} of the source:`,
+      [...firstFew(conflicts.map(({ key }) => shownName(key))), ...WAYS_OUT],
+    );
+  }
+  const limits = await limitsOf(session);
+  refuseLargeValues(changes, limits.valueBytes);
+  const batches = batchesOf(changes, limits);
   if (batches.length > 1 && options.batches !== true) {
     throw new CommandError(
       EXIT.failed,
-      `nothing was changed: changes of ${keyCount(changes.length)} are too much to do and undo in one revision, which takes ${ATOMIC_KEYS} keys and 3 MiB`,
+      `nothing was changed: changes of ${keyCount(changes.length)} are too much to do and undo in one revision, which takes ${amount(limits.keys, 'keys')} and ${sizeText(limits.bytes)} of JSON`,
       [`to use ${batches.length} revisions, each of which clients see:  --batches`],
     );
   }
-  await refuseLargeValues(session, changes);
-  for (const { action, key } of changes) {
-    if (isJson) out.json({ action, ...keyJson(key) });
-    else out.fields(action, shownKey(keyJson(key)));
-  }
+  show(session, changes);
   if (counts.removed > 0 && process.stdin.isTTY)
     await session.confirm(`Apply this, and delete ${keyCount(counts.removed)}?`, options);
   const revisions: number[] = [];
   try {
-    for (const batch of batches) revisions.push(await write(session, batch, note));
+    for (const batch of batches) revisions.push(await write(session, batch, limits, note));
   } catch (error) {
     if (revisions.length === 0 || !(error instanceof CommandError)) throw error;
     throw new CommandError(
@@ -59,15 +72,24 @@ export async function apply(call: Call<ApplyOptions>): Promise<void> {
   if (isJson) out.json({ ...counts, revision, undo });
   else {
     const at = revision === undefined ? [] : [`revision ${revision}`];
-    out.fields(skipped === 0 ? 'ok' : 'incomplete', ...shown, ...at);
+    out.fields('ok', ...shown, ...at);
     if (undo !== undefined) out.note(`To undo this:  ${undo}`);
   }
-  if (skipped === 0) return;
-  throw new CommandError(
-    EXIT.conditionFailed,
-    `incomplete: ${keyCount(skipped)} with a lease or a TTL kept another value`,
-    ['delete such a key first, or take it out of the source'],
-  );
+}
+
+/** A pipe gets every key. A terminal gets the first few, and deletes do not hide behind puts. */
+function show({ isJson, out }: Session, changes: readonly Change[]): void {
+  const most = out.isTerminal && !isJson ? SHOWN_KEYS : Infinity;
+  const seen = { add: 0, change: 0, remove: 0 };
+  for (const { action, key } of changes) {
+    if ((seen[action] += 1) > most) continue;
+    if (isJson) out.json({ action, ...keyJson(key) });
+    else out.fields(action, shownKey(keyJson(key)));
+  }
+  for (const [action, count] of Object.entries(seen)) {
+    if (count > most)
+      out.note(`... and ${amount(count - most, 'more')} to ${action}; "synod diff" lists them all`);
+  }
 }
 
 function noteOf({ note }: ApplyOptions): string | undefined {
@@ -87,8 +109,7 @@ function undoOf(revisions: readonly number[]): string {
     .join(' && ');
 }
 
-async function refuseLargeValues(session: Session, changes: readonly Change[]): Promise<void> {
-  const maxBytes = changes.length === 0 ? Infinity : await maxValueBytes(session);
+function refuseLargeValues(changes: readonly Change[], maxBytes: number): void {
   for (const { after, key } of changes) {
     if (after === undefined || after.value.length <= maxBytes) continue;
     const text = `nothing was changed: "${printable(key.toString())}" has ${after.value.length} bytes; at most ${maxBytes} are allowed`;
@@ -97,21 +118,19 @@ async function refuseLargeValues(session: Session, changes: readonly Change[]): 
 }
 
 /** Each batch fits into one transaction, and so does its undo. */
-function batchesOf(changes: readonly Change[]): readonly (readonly Change[])[] {
+function batchesOf(
+  changes: readonly Change[],
+  limits: AtomicLimits,
+): readonly (readonly Change[])[] {
   const batches: Change[][] = [];
   let [doBytes, undoBytes] = [0, 0];
   for (const change of changes) {
-    const { after, before, key } = change;
-    const sizeOf = (value: Uint8Array = Buffer.of(), type = ''): number =>
-      FIELD_BYTES +
-      Buffer.byteLength(JSON.stringify([keyJson(key), keyJson(key), valueJson(value), type]));
-    const [doing, undoing] = [
-      sizeOf(after?.value, after?.contentType ?? before?.contentType),
-      sizeOf(before?.bytes, before?.contentType),
-    ];
+    const { before, key } = change;
+    const doing = changeBytes(actionOf(change));
+    const undoing = changeBytes(putOrDelete(key, before?.bytes, before?.contentType));
     const last = batches.at(-1);
-    const fits = Math.max(doBytes + doing, undoBytes + undoing) <= ATOMIC_BYTES;
-    if (last !== undefined && last.length < ATOMIC_KEYS && fits) {
+    const fits = Math.max(doBytes + doing, undoBytes + undoing) <= limits.bytes;
+    if (last !== undefined && last.length < limits.keys && fits) {
       last.push(change);
       [doBytes, undoBytes] = [doBytes + doing, undoBytes + undoing];
     } else {
@@ -122,6 +141,15 @@ function batchesOf(changes: readonly Change[]): readonly (readonly Change[])[] {
   return batches;
 }
 
+function actionOf({ after, before, key }: Change): JsonObject {
+  return putOrDelete(key, after?.value, after?.contentType ?? before?.contentType);
+}
+
+function putOrDelete(key: Buffer, value?: Uint8Array, contentType?: string): JsonObject {
+  if (value === undefined) return { op: 'delete', ...keyJson(key) };
+  return { op: 'put', ...keyJson(key), ...valueJson(value), contentType };
+}
+
 function valueJson(bytes: Uint8Array): { readonly value: string; readonly encoding: string } {
   const encoding = isUtf8(bytes) ? 'utf8' : 'base64';
   return { value: Buffer.from(bytes).toString(encoding), encoding };
@@ -130,26 +158,17 @@ function valueJson(bytes: Uint8Array): { readonly value: string; readonly encodi
 async function write(
   session: Session,
   batch: readonly Change[],
+  limits: AtomicLimits,
   note: string | undefined,
 ): Promise<number> {
   const guards = batch.map(({ before, key }) => ({
     ...keyJson(key),
     revision: before?.revision ?? 0,
   }));
-  const actions = batch.map(({ after, before, key }) =>
-    after === undefined
-      ? { op: 'delete', ...keyJson(key) }
-      : {
-          op: 'put',
-          ...keyJson(key),
-          ...valueJson(after.value),
-          contentType: after.contentType ?? before?.contentType,
-        },
-  );
   // oxlint-disable-next-line no-thenable -- `then` is a field of the transaction API
-  const json = JSON.stringify({ if: guards, then: actions });
+  const json = JSON.stringify({ if: guards, then: batch.map(actionOf) });
   const [{ after, before, key } = { key: Buffer.of() }] = batch;
-  const isOneLarge = batch.length === 1 && Buffer.byteLength(json) > ATOMIC_BYTES;
+  const isOneLarge = batch.length === 1 && Buffer.byteLength(json) > limits.bytes;
   try {
     const { revision } = await session.write(
       { undone: 'nothing was changed' },
@@ -167,12 +186,13 @@ async function write(
   } catch (error) {
     const cause = error instanceof CommandError ? error.cause : undefined;
     if (!(cause instanceof ConditionFailed)) throw error;
-    const changed = guards.filter((_, at) => batch.length === 1 || cause.failed.includes(at));
+    const failed = new Set(cause.failed);
+    const changed = guards.filter((_, at) => batch.length === 1 || failed.has(at));
     throw new CommandError(
       EXIT.conditionFailed,
       `nothing was changed, because ${keyCount(changed.length)} changed since the plan:`,
       [
-        ...changed.map((guard) => printable(shownKey(guard))),
+        ...firstFew(changed.map((guard) => printable(shownKey(guard)))),
         'look at the difference again:  synod diff',
       ],
     );

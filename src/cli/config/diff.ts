@@ -5,34 +5,50 @@ import { EXIT } from '../../process/exit-status.ts';
 import { printable } from '../../process/terminal-text.ts';
 import type { Call } from '../command-tree.ts';
 import { shownKey } from '../keys/key-argument.ts';
+import { refuseBeside } from '../option-pairs.ts';
 import { amount } from '../progress.ts';
-import { type Change, keyJson, makePlan, type PlanOptions } from './plan.ts';
+import { type Change, keyJson, makePlan, type PlanOptions, WAYS_OUT } from './plan.ts';
 
 /** Comparing takes quadratic time. Beyond this many different lines, all are shown. */
 const MAX_EDITS = 2_000;
 
-export async function diff(
-  call: Call<PlanOptions & { readonly brief?: boolean }>,
-): Promise<number> {
-  const { isJson, out } = call.session;
-  const { changes, counts, revision, skipped } = await makePlan(call);
-  for (const change of changes) {
-    const [{ action }, key] = [change, keyJson(change.key)];
-    const lines = call.options.brief === true ? undefined : linesOf(change);
-    if (isJson) out.json({ action, ...key, lines });
-    else {
-      out.fields(action, shownKey(key));
-      // Escaped also for a pipe, which is usually the log of a CI job. So a carriage return shows.
-      for (const line of lines ?? []) out.line(`  ${line.split('\t').map(printable).join('\t')}`);
-    }
-  }
+interface DiffOptions extends PlanOptions {
+  readonly brief?: boolean;
+  readonly showValues?: boolean;
+}
+
+export async function diff(call: Call<DiffOptions>): Promise<number> {
+  const { options, session } = call;
+  const { isJson, out } = session;
+  refuseBeside(options, 'brief', ['showValues']);
+  // Some CI systems give their jobs a terminal. A new value is hidden too: it may be mostly the old.
+  const isWatched = out.isTerminal && !process.env['CI'];
+  const showsValues = options.showValues ?? (isWatched && options.brief !== true);
+  const { changes, conflicts, counts, revision } = await makePlan(call);
+  const show = (change: Change, action: string, ...why: readonly string[]): void => {
+    const key = keyJson(change.key);
+    const lines = showsValues ? linesOf(change) : undefined;
+    if (isJson) return out.json({ action, ...key, lines });
+    out.fields(action, shownKey(key), ...why);
+    // Escaped also for a pipe, so that a carriage return shows.
+    for (const line of lines ?? []) out.line(`  ${line.split('\t').map(printable).join('\t')}`);
+  };
+  for (const change of changes) show(change, change.action);
+  for (const one of conflicts)
+    show(one, 'conflict', `it has a ${one.before?.lease === undefined ? 'TTL' : 'lease'}`);
+  const differs = changes.length + conflicts.length > 0;
   const { added, changed, removed, unchanged } = counts;
-  if (isJson) out.json({ ...counts, revision });
-  else
+  if (isJson) out.json({ ...counts, conflicts: conflicts.length, revision });
+  else {
     out.note(
       `${amount(added, 'to add')}, ${amount(changed, 'to change')}, ${amount(removed, 'to remove')}, ${amount(unchanged, 'unchanged')}, as of revision ${revision}`,
     );
-  return changes.length + skipped === 0 ? EXIT.done : EXIT.differs;
+    if (differs && !showsValues && options.brief !== true)
+      out.note('Values are hidden, as this may be a log. To see them:  --show-values');
+  }
+  if (conflicts.length > 0)
+    out.note(`"apply" writes nothing while there is a conflict: ${WAYS_OUT.join('\n  ')}`);
+  return differs ? EXIT.differs : EXIT.done;
 }
 
 function linesOf({ after, before }: Change): readonly string[] {

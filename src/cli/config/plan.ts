@@ -8,6 +8,8 @@ import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { shownKey } from '../keys/key-argument.ts';
 import { refuseBeside } from '../option-pairs.ts';
+import { amount } from '../progress.ts';
+import type { Session } from '../session.ts';
 import { isLeftover } from './names.ts';
 import { readPrefixes } from './prefixes.ts';
 import { readSource, type SourceOptions, type Wanted } from './source.ts';
@@ -30,12 +32,18 @@ export interface Change {
 export interface Plan {
   readonly revision: number;
   readonly changes: readonly Change[];
-  /** How many keys differ from the source, and cannot be written because they expire. */
-  readonly skipped: number;
+  /** What the source wants, but must not write, because the stored key expires. */
+  readonly conflicts: readonly Change[];
   readonly counts: Readonly<
     Record<'added' | 'changed' | 'removed' | 'unchanged' | 'leased', number>
   >;
 }
+
+export const SHOWN_KEYS = 20;
+export const WAYS_OUT = [
+  'to end its lease or TTL, write the key once without it:  synod put KEY VALUE',
+  'or wait until it has expired, or take it out of the source',
+];
 
 export async function makePlan({
   args: [name = ''],
@@ -64,7 +72,10 @@ export async function makePlan({
   const others = new Map(items.map((item) => [idOf(item.keyBytes), item]));
   const changes: Change[] = [];
   const leased: Uint8Array[] = [];
-  let [unchanged, skipped] = [0, 0];
+  const conflicts: Change[] = [];
+  let unchanged = 0;
+  // A key that was right at that revision may have been given a TTL since.
+  const latest = at === undefined ? undefined : await expiringItems(session, source.prefix);
   for (const after of withStoredNames(source.keys, items, options.upper === true, session.out)) {
     const { contentType, key, value } = after;
     if (key.length === 0 || key.length > MAX_KEY_BYTES)
@@ -78,10 +89,10 @@ export async function makePlan({
       before !== undefined &&
       value.equals(before.bytes) &&
       (contentType ?? before.contentType) === before.contentType;
-    if (after.expires === true || before?.ttlMs !== undefined) {
-      leased.push(key);
-      if (after.expires !== true && !isSame) skipped += 1;
-    } else if (isSame) unchanged += 1;
+    const expiring = before?.ttlMs === undefined ? latest?.get(idOf(key)) : before;
+    if (after.expires === true || isKeptAlive(expiring, value)) leased.push(key);
+    else if (expiring) conflicts.push({ action: 'change', key, before: expiring, after });
+    else if (isSame) unchanged += 1;
     else changes.push({ action: before ? 'change' : 'add', key, before, after });
   }
   for (const before of prune ? others.values() : []) {
@@ -91,16 +102,14 @@ export async function makePlan({
     else if (source.format !== 'folder' || !isLeftover(before.key.slice(source.prefix.length)))
       changes.push({ action: 'remove', key, before });
   }
-  for (const key of leased)
-    session.out.note(
-      `left alone, because it has a lease or a TTL: ${printable(shownKey(keyJson(key)))}`,
-    );
+  for (const name of firstFew(leased.map(shownName)))
+    session.out.note(`left alone, because it has a lease or a TTL: ${name}`);
   const count = (action: Change['action']): number =>
     changes.filter((one) => one.action === action).length;
   return {
     revision,
     changes: changes.toSorted((a, b) => a.key.compare(b.key)),
-    skipped,
+    conflicts,
     counts: {
       added: count('add'),
       changed: count('change'),
@@ -109,6 +118,26 @@ export async function makePlan({
       leased: leased.length,
     },
   };
+}
+
+async function expiringItems(session: Session, prefix: string): Promise<Map<string, Item>> {
+  const { prefixes } = await readPrefixes(session, [prefix]);
+  const items = prefixes.flatMap((one) => one.items).filter(({ ttlMs }) => ttlMs !== undefined);
+  return new Map(items.map((item) => [idOf(item.keyBytes), item]));
+}
+
+/** The holder of a lease renews it. A key with only a TTL vanishes, even if its value is right. */
+function isKeptAlive(item: Item | undefined, value: Buffer): boolean {
+  return item?.lease !== undefined && value.equals(item.bytes);
+}
+
+export function firstFew(lines: readonly string[]): readonly string[] {
+  const more = lines.length - SHOWN_KEYS;
+  return more > 0 ? [...lines.slice(0, SHOWN_KEYS), `... and ${amount(more, 'more')}`] : lines;
+}
+
+export function shownName(key: Uint8Array): string {
+  return printable(shownKey(keyJson(key)));
 }
 
 function idOf(key: Uint8Array): string {

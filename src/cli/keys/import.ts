@@ -1,12 +1,12 @@
 /** `synod import`: checks a whole file, and then writes its keys, several hundred at a time. */
 import { durationMs } from '../../client/duration.ts';
-import { ConditionFailed, SynodError } from '../../client/client.ts';
-import { numberIn } from '../../client/json.ts';
+import { ConditionFailed } from '../../client/client.ts';
 import type { Call } from '../command-tree.ts';
 import { parseDuration } from '../durations.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { flagOf } from '../option-pairs.ts';
 import { amount, Progress } from '../progress.ts';
+import { limitsOf } from '../revision-limits.ts';
 import type { Session } from '../session.ts';
 import type { CopyOptions } from './copy/copy-options.ts';
 import { type ImportedKey, ImportFile, type Leased } from './import-file.ts';
@@ -15,7 +15,7 @@ import { type ImportInput, openImportInput } from './import-input.ts';
 import { isUnchanged, storedItems } from './stored-items.ts';
 import { printable } from '../../process/terminal-text.ts';
 
-/** Batch sizes. A transaction allows 1,000 guards and actions, and each key needs two. */
+/** Batch sizes, which replicas of every version take. */
 const BATCH_ITEMS = 500;
 const BATCH_CHARS = 1_000_000;
 /** How often a batch is compared and sent while other clients change its keys. */
@@ -85,7 +85,7 @@ async function check({ input, leased, session }: Job): Promise<number> {
       if (bytes > largest.bytes) largest = { bytes, key };
       progress.at((count += 1));
     }
-    const most = session.isCurl ? Infinity : await maxValueBytes(session);
+    const most = session.isCurl ? Infinity : (await limitsOf(session)).valueBytes;
     if (largest.key !== undefined && largest.bytes > most) {
       const problem = `the value has ${largest.bytes} bytes; at most ${most} are allowed`;
       throw refusal(largest.key.place, problem, ['remove the key, or raise limits.valueBytes']);
@@ -98,17 +98,6 @@ async function check({ input, leased, session }: Job): Promise<number> {
   if (count === 0) session.out.note('Warning: there are no keys to import.');
   for (const note of file.notes) session.out.note(`Warning: ${note}.`);
   return count;
-}
-
-/** Fetches `limits.valueBytes`, or `Infinity` if the token may not read the limits. */
-export async function maxValueBytes(session: Session): Promise<number> {
-  try {
-    const limits = await session.read(({ maintenance }, call) => maintenance.limits(call));
-    return numberIn(limits, 'valueBytes');
-  } catch (error) {
-    if (error instanceof SynodError && error.status === 403) return Infinity;
-    throw error;
-  }
 }
 
 async function write(job: Job, total: number): Promise<Batch['skipped']> {

@@ -140,6 +140,24 @@ export function readJson<Schema extends z.ZodType>(
   exchange: HttpExchange,
   schema: Schema,
   done: (json: z.infer<Schema>, body: Uint8Array) => void,
+): void {
+  readJsonWith(exchange, (json) => checkedInStep(schema, json), done);
+}
+
+function* checkedInStep<Schema extends z.ZodType>(
+  schema: Schema,
+  json: unknown,
+): Steps<z.infer<Schema>> {
+  const result = checked(schema, json);
+  yield;
+  return result;
+}
+
+/** Like `readJson`, for a body that is too large to check in one step. */
+export function readJsonWith<Result>(
+  exchange: HttpExchange,
+  check: (json: unknown) => Steps<Result>,
+  done: (result: Result, body: Uint8Array) => void,
   bounds?: JsonBounds,
 ): void {
   const { context, headers } = exchange;
@@ -149,7 +167,7 @@ export function readJson<Schema extends z.ZodType>(
   const { limits } = context;
   readBody(exchange, bounds ?? { name: 'jsonBytes', maxBytes: limits.jsonBytes }, (body) => {
     const jsonMembers = bounds?.fields ?? limits.jsonMembers;
-    const steps = checkJson(body, schema, { jsonDepth: limits.jsonDepth, jsonMembers });
+    const steps = checkJson(body, check, { jsonDepth: limits.jsonDepth, jsonMembers });
     const step = (): void => {
       const next = steps.next();
       if (next.done === true) done(next.value, body);
@@ -159,19 +177,29 @@ export function readJson<Schema extends z.ZodType>(
   });
 }
 
-function* checkJson<Schema extends z.ZodType>(
+function* checkJson<Result>(
   body: Uint8Array,
-  schema: Schema,
+  check: (json: unknown) => Steps<Result>,
   limits: JsonLimits,
-): Steps<z.infer<Schema>> {
+): Steps<Result> {
   const json = yield* parseJsonInSteps(body, limits);
   yield;
+  return yield* check(json);
+}
+
+/** Validates a body, or its part at `path`, or throws a `Problem`. */
+export function checked<Schema extends z.ZodType>(
+  schema: Schema,
+  json: unknown,
+  path: readonly PropertyKey[] = [],
+): z.infer<Schema> {
   const parsed = schema.safeParse(json, { reportInput: true });
-  yield;
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
   throw invalidJson(
-    issue === undefined ? 'the body does not match the schema in /docs' : describeIssue(issue),
+    issue === undefined
+      ? 'the body does not match the schema in /docs'
+      : describeIssue({ ...issue, path: [...path, ...issue.path] }),
   );
 }
 

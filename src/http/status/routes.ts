@@ -17,6 +17,7 @@ import {
   type RouteSpec,
   UTF8_TYPES,
 } from '../route-spec.ts';
+import { limitsInForce } from '../limits.ts';
 import { parseQuery } from '../request/query.ts';
 import { limitsSchema, liveSchema, openApiSchema, readySchema, trafficSchema } from './schemas.ts';
 import { EVENTS, serveEvents } from './events-route.ts';
@@ -120,7 +121,7 @@ const LIMITS = {
   tag: 'Server',
   summary: 'List all limits',
   description: 'Every limit by its name, which ends in its unit.',
-  access: 'readCluster',
+  access: 'anyToken',
   query: {},
   headers: [],
   responses: {
@@ -212,7 +213,10 @@ function respondWithReadiness(exchange: HttpExchange, verbose: boolean): void {
 function serveLimits(exchange: HttpExchange): void {
   const { context } = exchange;
   expectNoInput(exchange);
-  const limits = { ...context.otherLimits, ...context.limits };
+  const limits = {
+    ...context.otherLimits,
+    ...limitsInForce(context.limits, context.replica.status().level),
+  };
   exchange.respondJson(200, context.replica.revision, JSON.stringify(limits));
 }
 

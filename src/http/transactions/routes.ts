@@ -3,15 +3,18 @@ import type { FastifyInstance } from 'fastify';
 import type { ActionResult, ListedItem, TransactionDone } from '../../kv/answer.ts';
 import type { Action, Transaction } from '../../kv/transactions/transaction.ts';
 import { unreachable } from '../../runtime/assert.ts';
+import type { Steps } from '../../api/admission/turns.ts';
 import type { HttpExchange } from '../exchange.ts';
-import { readJson, soon } from '../request/body.ts';
+import { limitsInForce, PARTS_AT_ANY_LEVEL } from '../limits.ts';
+import { readJsonWith } from '../request/body.ts';
 import { jsonKeyField } from '../request/key-encoding.ts';
 import type { TtlOf } from '../leases/time-left.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { parseQuery, WRITE_PARAMETERS } from '../request/query.ts';
-import { parseNote, parseTransaction } from './transaction-body.ts';
+import { countPartsIn, parseNote, parseTransaction } from './transaction-body.ts';
+import { checkTransaction } from './transaction-shape.ts';
 import { parseWriteOptions } from '../request/write.ts';
-import { transactionResponseSchema, type TransactionJson, transactionSchema } from './schemas.ts';
+import { transactionResponseSchema, transactionSchema } from './schemas.ts';
 import { respondInPieces, writeWhenRoom } from '../response/backpressure.ts';
 import { itemTexts, jsonListed, jsonPrevField } from '../keys/item-json.ts';
 import { type Texts, withCommas } from '../response/json-pieces.ts';
@@ -76,6 +79,11 @@ const TRANSACT = {
 /** Maximum number of JSON fields and elements that one guard or action needs. */
 const FIELDS_OF_PART = 16;
 
+interface Parsed {
+  readonly transaction: Transaction;
+  readonly note: string | undefined;
+}
+
 function serveTransaction(exchange: HttpExchange): void {
   const { context } = exchange;
   const { limits } = context;
@@ -86,7 +94,7 @@ function serveTransaction(exchange: HttpExchange): void {
     maxBytes: limits.transactionBytes,
     fields: (1 + limits.transactionParts) * FIELDS_OF_PART,
   };
-  const submit = (transaction: Transaction, body: Uint8Array, note?: string): void => {
+  const submit = ({ note, transaction }: Parsed, body: Uint8Array): void => {
     writeWhenRoom(exchange, transaction, { ...writeOptions, body, note }, (answer) => {
       if (answer.type !== 'transaction') {
         throw new Error(`unexpected answer: ${answer.type}`);
@@ -98,12 +106,18 @@ function serveTransaction(exchange: HttpExchange): void {
       respondInPieces(exchange, revision, [head, results, '}']);
     });
   };
-  const take = (json: TransactionJson, body: Uint8Array): void => {
-    const transaction = parseTransaction(json, limits);
+  function* parse(body: unknown): Steps<Parsed> {
+    const json = yield* checkTransaction(body);
+    yield;
+    // The status is too costly to make for each small transaction.
+    const isSmall = countPartsIn(json) <= PARTS_AT_ANY_LEVEL;
+    const inForce = isSmall ? limits : limitsInForce(limits, context.replica.status().level);
+    const transaction = yield* parseTransaction(json, inForce);
     const note = parseNote(json);
-    soon(exchange, body.length, () => submit(transaction, body, note));
-  };
-  readJson(exchange, TRANSACT.body.schema, take, bounds);
+    yield;
+    return { transaction, note };
+  }
+  readJsonWith(exchange, parse, submit, bounds);
 }
 
 interface Moment {

@@ -245,7 +245,7 @@ const incr = withRules(
 
 const innerActions = z.array(z.lazy((): z.ZodType<ActionJson> => actionSchema));
 
-const txn = closedObject({
+export const innerTransactionSchema = closedObject({
   op: z.literal('txn'),
   // oxlint-disable-next-line no-thenable -- `then` is a field of the transaction API
   then: innerActions.describe('the actions if all guards hold'),
@@ -257,7 +257,7 @@ const OPS = 'must be put, delete, deletePrefix, deleteRange, get, list, incr or 
 const SIMPLE_ACTIONS = [put, deleteKey, deletePrefix, deleteRange, get, list, incr] as const;
 
 export const actionSchema: z.ZodType<ActionJson> = z
-  .discriminatedUnion('op', [...SIMPLE_ACTIONS, txn], {
+  .discriminatedUnion('op', [...SIMPLE_ACTIONS, innerTransactionSchema], {
     error: (issue) => (issue.code === 'invalid_union' ? OPS : undefined),
   })
   .describe('A read or write of one key or of a range, or an inner transaction.')

@@ -3,11 +3,11 @@
  * been checked already; this file checks sizes, limits and repeated writes. Errors name the guard
  * or action, such as `then[2]`.
  */
+import { mapInSteps, type Steps } from '../../api/admission/turns.ts';
 import { type Key, keyFromText } from '../../kv/key.ts';
 import { END_OF_KEYS } from '../../kv/system-records.ts';
 import {
   type Action,
-  countRanges,
   type DeleteKeys,
   type Guard,
   type List,
@@ -40,11 +40,18 @@ interface TransactionLimits extends ReadLimits {
   readonly listItemsByDefault: number;
 }
 
-export function parseTransaction(json: TransactionJson, limits: TransactionLimits): Transaction {
+export function* parseTransaction(
+  json: TransactionJson,
+  limits: TransactionLimits,
+): Steps<Transaction> {
   refuseMore('transactionParts', limits.transactionParts, countPartsIn(json));
-  const transaction = readTransaction(json, '', { limits, writes: new BranchWrites() });
-  refuseMore('transactionRanges', MAX_TRANSACTION_RANGES, countRanges(transaction));
-  return transaction;
+  // Before the ranges are compared with the keys, which takes quadratic time.
+  refuseMore('transactionRanges', MAX_TRANSACTION_RANGES, countRangesIn(json));
+  return yield* readTransaction(json, '', {
+    limits,
+    writes: new BranchWrites(),
+    step: { work: 0 },
+  });
 }
 
 export function parseNote({ note }: TransactionJson): string | undefined {
@@ -55,12 +62,25 @@ export function parseNote({ note }: TransactionJson): string | undefined {
   return bytes;
 }
 
-function countPartsIn(json: TransactionJson): number {
+export function countPartsIn(json: TransactionJson): number {
   const actions = [...json.then, ...(json.else ?? [])];
   let count = (json.if?.length ?? 0) + actions.length;
   for (const action of actions) if (action.op === 'txn') count += countPartsIn(action);
   return count;
 }
+
+/** What `countRanges` will find in the transaction. */
+function countRangesIn(json: TransactionJson): number {
+  const among = (actions: readonly ActionJson[] = []): number =>
+    actions.reduce(
+      (sum, one) => sum + (one.op === 'txn' ? countRangesIn(one) : Number(ON_RANGE.has(one.op))),
+      0,
+    );
+  const guards = json.if?.filter(({ key, key64 }) => key === undefined && key64 === undefined);
+  return (guards?.length ?? 0) + Math.max(among(json.then), among(json.else));
+}
+
+const ON_RANGE: ReadonlySet<string> = new Set(['list', 'deletePrefix', 'deleteRange']);
 
 function refuseMore(limit: string, max: number, actual: number): void {
   if (actual > max) throw tooLarge('transaction_too_large', limit, max, actual);
@@ -69,17 +89,24 @@ function refuseMore(limit: string, max: number, actual: number): void {
 interface Branch {
   readonly limits: TransactionLimits;
   readonly writes: BranchWrites;
+  /** What all branches have done since the last pause. */
+  readonly step: { work: number };
 }
 
+const WORK_IN_STEP = 128;
+/** A deleted range is compared with every key that is written before it. */
+const WORK_OF_RANGE = 16;
+
 /** Parses a transaction. If it is nested, `path` locates it in errors, such as `then[2].`. */
-function readTransaction(json: TransactionJson, path: string, outer: Branch): Transaction {
-  const { limits, writes } = outer;
-  const guards = (json.if ?? []).map((guard, at) =>
+function* readTransaction(json: TransactionJson, path: string, outer: Branch): Steps<Transaction> {
+  const { limits, step, writes } = outer;
+  const guards = yield* mapInSteps([...(json.if ?? []).entries()], ([at, guard]) =>
     readGuard(guard, new Part(`${path}if[${at}]`, limits)),
   );
   const [first, second] = [new BranchWrites(writes), new BranchWrites(writes)];
-  const whenMet = readActions(json.then, `${path}then`, { limits, writes: first });
-  const otherwise = json.else && readActions(json.else, `${path}else`, { limits, writes: second });
+  const whenMet = yield* readActions(json.then, `${path}then`, { limits, step, writes: first });
+  const otherwise =
+    json.else && (yield* readActions(json.else, `${path}else`, { limits, step, writes: second }));
   writes.addBranches(first, second);
   return { type: 'transaction', guards, whenMet, ...(otherwise && { otherwise }) };
 }
@@ -111,16 +138,28 @@ function withoutNegativeZero(value: number): number {
   return value === 0 ? 0 : value;
 }
 
-function readActions(json: readonly ActionJson[], list: string, branch: Branch): readonly Action[] {
-  const { limits, writes } = branch;
-  return json.map((one, at) => {
+function* readActions(
+  json: readonly ActionJson[],
+  list: string,
+  branch: Branch,
+): Steps<readonly Action[]> {
+  const { limits, step, writes } = branch;
+  const actions: Action[] = [];
+  for (const [at, one] of json.entries()) {
     const place = `${list}[${at}]`;
-    if (one.op === 'txn') return readTransaction(one, `${place}.`, branch);
-    const part = new Part(place, limits);
-    const action = readAction(one, part, limits);
-    if (!writes.add(action)) part.refuse('writes to the same key as an earlier action');
-    return action;
-  });
+    if (one.op === 'txn') actions.push(yield* readTransaction(one, `${place}.`, branch));
+    else {
+      const part = new Part(place, limits);
+      const action = readAction(one, part, limits);
+      if (!writes.add(action)) part.refuse('writes to the same key as an earlier action');
+      actions.push(action);
+    }
+    step.work += one.op === 'deletePrefix' || one.op === 'deleteRange' ? WORK_OF_RANGE : 1;
+    if (step.work < WORK_IN_STEP) continue;
+    step.work = 0;
+    yield;
+  }
+  return actions;
 }
 
 type SimpleAction = Exclude<Action, Transaction>;

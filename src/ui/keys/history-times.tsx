@@ -3,11 +3,9 @@ import type { JSX } from 'preact';
 import type { ChangesPage } from '../../client/routes/kv.ts';
 import { MAINTENANCE } from '../../client/routes/maintenance.ts';
 import { language, texts } from '../app/language.ts';
-import { may, rights } from '../kit/access.ts';
 import { durationText, momentText } from '../kit/clock.ts';
 import { client } from '../kit/connection.ts';
 import { useReading } from '../kit/reading.ts';
-import { READ_CLUSTER } from '../kit/screen.tsx';
 import { sizeText } from '../../runtime/size-text.ts';
 
 const TEXT = texts(
@@ -35,13 +33,10 @@ export function Time({ iso }: { readonly iso: string }): JSX.Element {
   );
 }
 
-/** What is really kept, and the replica's settings if the token may read them. */
+/** What is really kept, and the replica's settings. */
 export function Retention({ kept }: { readonly kept: ChangesPage | undefined }): JSX.Element {
   const text = TEXT.value;
-  const mayAsk = rights.value !== undefined && may(READ_CLUSTER);
-  const limits = useReading(`${mayAsk}`, async (signal) =>
-    mayAsk ? client.send(MAINTENANCE.limits({ signal })) : undefined,
-  );
+  const limits = useReading('limits', (signal) => client.send(MAINTENANCE.limits({ signal })));
   const { historyBytes = 0, historyMs } = limits.value ?? {};
   return (
     <p class="fine dim keys-count">

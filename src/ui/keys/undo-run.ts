@@ -2,6 +2,7 @@
  * Previews and performs the undo of one revision. The plan may not fit in memory, so each of them
  * streams it. A key that has changed since the preview is skipped, so the plan can only shrink.
  */
+import { atomicLimits } from '../../client/atomic-limits.ts';
 import type { Authorship } from '../../client/authorship.ts';
 import { Item } from '../../client/item.ts';
 import type { Key } from '../../client/names.ts';
@@ -45,7 +46,6 @@ export class Tally {
   /** Keys outside the folder that are set back. */
   outside = 0;
   transactions = 0;
-  /** False if the replica was too old to check leases and rights. */
   /** Who made the revision, and its note. */
   origin: Authorship = {};
   /** The error that stopped the undo. */
@@ -104,10 +104,11 @@ export async function runUndo(
   return tally;
 }
 
-function batchesFor(tally: Tally, signal?: AbortSignal): AsyncIterable<readonly Step[]> {
+async function* batchesFor(tally: Tally, signal?: AbortSignal): AsyncIterable<readonly Step[]> {
   const options = { prefix: prefixOf(tally.undo), signal };
   const steps = undoSteps(send, tally.undo.revision, options, (origin) => (tally.origin = origin));
-  return batchesOf(steps, tally.count);
+  const limits = await atomicLimits((call) => send({ ...call, signal }));
+  yield* batchesOf(steps, limits, tally.count);
 }
 
 function prefixOf({ folder, isNarrowed }: Undo): Key | undefined {

@@ -329,7 +329,7 @@ export const GUARDED_REQUESTS: Readonly<Record<string, readonly GuardedRequest[]
   'GET /v1/log-level': [{ target: '/v1/log-level', allows: CLUSTER }],
   'PUT /v1/log-level': change('/v1/log-level', '{"level":"info"}'),
   'GET /v1/traffic': [{ target: '/v1/traffic', allows: CLUSTER }],
-  'GET /v1/limits': [{ target: '/v1/limits', allows: CLUSTER }],
+  'GET /v1/limits': [{ target: '/v1/limits', allows: 'everyToken' }],
   'GET /livez': [
     { target: '/livez', allows: 'everybody' },
     { target: '/livez?verbose', allows: CLUSTER },

@@ -5,7 +5,7 @@ import type { Change } from './differences.ts';
 import { Outdated } from './source.ts';
 import { key64Of } from './target-keys.ts';
 
-/** A transaction has at most 1,000 guards and actions, and 4 MiB of JSON. */
+/** Batch sizes, which replicas of every version take. */
 const BATCH_CHANGES = 450;
 const BATCH_BYTES = 1_000_000;
 const UNDONE = 'the copy stopped';

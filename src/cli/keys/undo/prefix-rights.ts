@@ -1,6 +1,6 @@
 /** Finds out what the user's token may do with a prefix, before a rollback writes any of it. */
 import type { Key as GivenKey } from '../../../client/names.ts';
-import type { Send } from '../../../client/undo.ts';
+import type { Send } from '../../../client/atomic-limits.ts';
 import { AUTH, type OwnRule } from '../../../client/routes/auth.ts';
 import { LEASES } from '../../../client/routes/leases.ts';
 import {

@@ -6,15 +6,22 @@ import { randomUUID } from 'node:crypto';
 import { closeSync, openSync, readSync, unlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import type { AtomicLimits } from '../../../client/atomic-limits.ts';
 import type { Step } from '../../../client/undo.ts';
 import { messageOf } from '../../../runtime/errors.ts';
 import { CommandError, EXIT } from '../../../process/exit-status.ts';
 
 export class SavedPlan {
+  /** What one batch may hold. */
+  readonly limits: AtomicLimits;
   /** The first batch stays in memory, so a small undo needs no disk. */
   #first: readonly Step[] | undefined;
   readonly #lengths: number[] = [];
   #file: number | undefined;
+
+  constructor(limits: AtomicLimits) {
+    this.limits = limits;
+  }
 
   get batchCount(): number {
     return this.#first === undefined ? 0 : 1 + this.#lengths.length;

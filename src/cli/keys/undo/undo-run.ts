@@ -1,11 +1,11 @@
 /** What `synod undo` and `synod rollback` share: show the plan, ask, write, and report. */
 import { SynodError } from '../../../client/client.ts';
+import type { Send } from '../../../client/atomic-limits.ts';
 import {
   batchesOf,
   isWrite,
   type Result,
   reversalNote,
-  type Send,
   type Step,
   writeBatch,
 } from '../../../client/undo.ts';
@@ -13,6 +13,7 @@ import type { Moment } from '../../../client/routes/kv.ts';
 import { MAX_NOTE_BYTES } from '../../../kv/authorship.ts';
 import { CommandError, EXIT, UsageError } from '../../../process/exit-status.ts';
 import { amount, keyCount, Progress } from '../../progress.ts';
+import { limitsOf } from '../../revision-limits.ts';
 import { failureOf, type Session } from '../../session.ts';
 import { shownKey } from '../key-argument.ts';
 import { SavedPlan } from './saved-plan.ts';
@@ -87,7 +88,7 @@ export async function runUndo(
     throw new UsageError(
       `--note has ${reasonBytes} bytes; at most ${MAX_REASON_BYTES} are allowed`,
     );
-  const plan = new SavedPlan();
+  const plan = new SavedPlan(await limitsOf(session));
   try {
     out.note(`${title}${session.context ? `, in the context "${session.context.name}"` : ''}.`);
     const counts = await preview(session, steps, plan, dryRun ? Infinity : SHOWN_WRITES);
@@ -153,7 +154,7 @@ async function preview(
     if (!isWrite(result) || counts.restored + counts.deleted <= maxShown)
       show(session, progress, step, result);
   };
-  for await (const batch of batchesOf(steps, count)) {
+  for await (const batch of batchesOf(steps, plan.limits, count)) {
     for (const step of batch) count(step, step.before === undefined ? 'deleted' : 'restored');
     plan.add(batch);
   }
@@ -183,7 +184,7 @@ async function write(
     if (!isWrite(result)) show(session, progress, step, result);
   };
   try {
-    for await (const batch of batchesOf(plan.steps(), report)) {
+    for await (const batch of batchesOf(plan.steps(), plan.limits, report)) {
       revisions.push(...(await writeBatch(send, batch, report, note)));
       progress.at(counts.restored + counts.deleted);
     }
