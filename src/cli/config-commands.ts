@@ -45,23 +45,29 @@ export function addConfigCommands(program: StrictCommand): void {
   apply.advice.set('--dry-run', 'to see the changes:  synod diff SOURCE --prefix P');
   runs(apply, async () => (await import('./config/apply.ts')).apply);
 
-  const render = declare(program, {
-    usage: 'render --prefix P',
-    summary: 'write a prefix into files, and follow it',
-    description:
-      'The output is always that of one revision. If anything fails, the last good one stays. ' +
-      'The commands run in a shell, with the path of the output as "$1".',
-    examples: [
-      ['render --prefix app/ --to app.json', ''],
-      ['render --prefix app/ --to conf --format folder --follow', ''],
-      ['render --prefix lb/ --template lb.liquid --to lb.conf', ''],
-    ],
-  })
+  const render = declare(
+    program,
+    {
+      usage: 'render --prefix P | KEY',
+      summary: 'write keys into files, and follow them',
+      description:
+        'The output is always that of one revision. If anything fails, the last good one stays. ' +
+        'The commands run in a shell, with the path of the output as "$1".',
+      examples: [
+        ['render --prefix app/ --to app.json', ''],
+        ['render --prefix app/ --to conf --format folder --follow', ''],
+        ['render --prefix lb/ --template lb.liquid --var env=prod --to lb.conf', ''],
+        ['render certs/web.pem --to web.pem --follow', ''],
+      ],
+    },
+    '[key]',
+  )
     .option('--to <path>', 'the file or folder to write (default: standard output)')
     .addOption(
       formatOption('what to write (default: by the name)', 'folder', 'env', 'json', 'yaml'),
     )
     .option('--template <path>', 'a Liquid template, or a folder of them for a folder of output')
+    .addOption(list('--var <name=value>', 'a variable for the template; can be repeated'))
     .option('--mode <octal>', 'permissions, such as 640 (default: as before, or else 600)')
     .option('--check <command>', 'must succeed on the new output before that is used')
     .option('--reload <command>', 'runs after the output has changed, until it succeeds')

@@ -101,6 +101,7 @@ export class Session {
   /** Whether any attempt of the current request may have reached a replica. */
   #mayHaveArrived = false;
   #wasReached = false;
+  isClosed = false;
   /** When to say that the replicas refuse a watch; `undefined` unless they do. */
   #watchNoteAtMs: number | undefined;
   #nobodyAnswers = new AbortController();
@@ -164,16 +165,20 @@ export class Session {
 
   /** Releases the command's locks and leases, even after a failure, or they would renew forever. */
   async close(): Promise<void> {
+    this.isClosed = true;
     await this.#client?.close();
   }
 
   /** Creates a client. With `givesUp`, it fails if all replicas keep refusing connections. */
-  connectTo(endpoints: readonly string[], { givesUp = false } = {}): Client {
+  connectTo(
+    endpoints: readonly string[],
+    { givesUp = false, tokenGraceMs = this.timeoutMs } = {},
+  ): Client {
     const credentials = this.#credentials.open();
     return connect(endpoints, {
       timeoutMs: this.timeoutMs,
       token: credentials.token,
-      tokenGraceMs: this.timeoutMs,
+      tokenGraceMs,
       fetch: fetchOf((url, init) => {
         if (givesUp) this.#endIfNobodyIsThere(init);
         else if (endpoints === this.endpoints) this.#noteIfNobodyIsThere();
@@ -422,7 +427,7 @@ export function failureOf(error: SynodError, undone: string): CommandError {
   const reason = error.reasonCode;
   const detail = hasCode(reason, 'right_missing')
     ? error.detail.replace('GET /v1/access/self', '"synod access self"')
-    : error.detail;
+    : error.detail.replace(': send it as `Authorization: Bearer TOKEN`', '');
   const failed = (exit: number, text = `${undone}: ${detail}`, hints: readonly string[] = []) =>
     new CommandError(exit, text, hints, error);
   if (code === 'key_not_found') return failed(EXIT.noKey);

@@ -8,7 +8,6 @@ import type { Entry } from '../../src/cli/config/entry.ts';
 import { variablesOf } from '../../src/cli/config/names.ts';
 import { OutputPath } from '../../src/cli/config/output-path.ts';
 import { readSource } from '../../src/cli/config/source.ts';
-import { openTemplates } from '../../src/cli/config/template.ts';
 import { jsonEntries, yamlEntries } from '../../src/cli/config/tree-reader.ts';
 import { jsonText, yamlText } from '../../src/cli/config/tree-writer.ts';
 import { Output } from '../../src/cli/output.ts';
@@ -174,41 +173,6 @@ test('keys set no variable that takes over a program, unless it is allowed', () 
     upper: true,
   });
   expect(Object.fromEntries(allowed)).toEqual({ PATH: '/x', DB_HOST: 'h', NODE_ENV: 'test' });
-});
-
-function filled(template: string): string {
-  const read = readOf({
-    word: '关闭 010',
-    bad: 'a"; }',
-    code: '{{ 1 }}',
-    's/b': '{"n":9007199254740993}',
-    's/a': '{"n":1}',
-  });
-  const content = openTemplates(path.join(folderWith({ t: template }), 't'))(read);
-  return Buffer.isBuffer(content) ? content.toString() : '';
-}
-
-test.for([
-  ['{{ "p/word" | key }} {{ "p/none" | key: 80 }}', '关闭 010 80'],
-  ['{{ "p/bad" | key | json }} {{ "p/bad" | key | shell }}', `"a\\"; }" 'a"; }'`],
-  ['{{ "p/code" | key | raw }}', '{{ 1 }}'],
-  [
-    '{% assign all = "p/s/" | list %}{% for s in all %}{% assign o = s.value | parse_json %}{{ s.name }}={{ o.n }},{% endfor %}',
-    'a=1,b=9007199254740993,',
-  ],
-])('the template %s works', ([template = '', text]) => {
-  expect(filled(template)).toBe(text);
-});
-
-test.for([
-  ['\n{{ "p/none" | key }}', 'line 2: the key "p/none" is missing'],
-  ['{{ "p/bad" | key }}', 'could break out'],
-  ['{{ "p/word" | key | match: "[0-9]+" }}', 'does not match'],
-  ['{{ "q/word" | key: 1 }}', 'in none of the prefixes'],
-  ['{{ typo }}', 'undefined variable'],
-  ['{% include "../../etc/passwd" %}', 'Failed to lookup'],
-])('the template %j fails', ([template = '', problem]) => {
-  expect(() => filled(template)).toThrow(problem);
 });
 
 const version = (text: string) =>

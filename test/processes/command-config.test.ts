@@ -237,6 +237,39 @@ test('a burst causes one reload, a steady stream some, and two prefixes are of o
   expect(read('bounded.log')).toMatch(/^(?:(\d+) \1\n)+$/);
 });
 
+test('one key goes to one file, byte for byte, with a token for only that key', async () => {
+  const { at, run, start, store } = open();
+  const [first, second] = [Buffer.of(0, 255, 10), Buffer.of(254)];
+  await store.put('m/cert', first);
+  await store.put('m/private', 'secret');
+  await run('access add cert --read keys:m/cert --output token');
+  const render = start(
+    'render m/cert --to out --follow --mode 640 --token-file token --reload',
+    'cat "$1" >> log',
+  );
+  const logs = (bytes: Buffer) =>
+    until(() => fs.existsSync(at('log')) && fs.readFileSync(at('log')).equals(bytes), LIMIT_MS);
+  await logs(first);
+  await store.delete('m/cert');
+  await render.printed('the key "m/cert" is missing; out stays');
+  await store.put('m/cert', second);
+  await logs(Buffer.concat([first, second]));
+  expect(fs.statSync(at('out')).mode & 0o777).toBe(0o640);
+  expect(await run('render m/private --token-file token')).toMatchObject(
+    failure(7, 'not allowed'),
+  );
+  expect(await run('render m/cert --format json')).toMatchObject(failure(2, '--format'));
+  expect(await run('render m/')).toMatchObject(failure(3, '--prefix m/'));
+});
+
+test.for(['out.json', 'out.yaml', 'out/'])('a key that is too deep for %s is named', async (to) => {
+  const { run, store } = open();
+  await store.put(`n/${'a/'.repeat(400)}a`, '1');
+  expect(await run(`render --prefix n/ --to ${to}`)).toMatchObject(
+    failure(1, 'a/a" is more than 100 levels deep'),
+  );
+});
+
 test('exec passes the keys on, and restarts its program only for variables that it can use', async () => {
   const { putAll, run, shows, start, store } = open();
   await putAll({ 'g/db/host': 'one', 'h/db/host': 'two $(x)' });
@@ -280,15 +313,28 @@ test('a signal that the program survives reaches only it, and later restarts sti
   expect(read('log')).toBe('1\nSIGHUP\nSIGUSR2\nSIGWINCH\nSIGQUIT\n2\n');
 });
 
-test('render says that its token was removed, and never overwrites its template', async () => {
-  const { read, run, shows, start, store, write } = open();
-  await store.put('k/a', '1');
-  await run('access add gone --read keys:k/ --output token');
+test('render says once that its token was revoked, and never overwrites its template', async () => {
+  const { putAll, read, run, shows, start, write } = open();
+  await putAll({ 'k/a': '1', 'l/a': '1' });
+  await run('access add gone --read keys:k/ --read keys:l/ --output token');
   write('t', '{{ "k/a" | key }}');
-  const render = start('render --prefix k/ --template t --to out --follow --token-file token');
+  const render = start(
+    'render --prefix k/ --prefix l/ --template t --to out --follow --token-file token',
+  );
   await shows('out', '1');
   await run('access remove gone --yes');
-  await render.printed('token');
+  await render.printed('revoked');
+  await putAll({ 'k/a': '2' });
+  write('token', TOKEN);
+  await shows('out', '2');
+  await render.printed('again');
+  render.signal('SIGTERM');
+  expect((await render.ended).stderr.split('\n')).toEqual([
+    expect.stringMatching(/^synod: cannot follow "k\/", "l\/": .*revoked.*; out stays as it is$/),
+    expect.stringMatching(/^ {2}write a valid token into \S*token;/),
+    'following the keys again',
+    '',
+  ]);
   expect(await run('render --prefix k/ --template t --to ./t')).toMatchObject(
     failure(2, 'would overwrite'),
   );

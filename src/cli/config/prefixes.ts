@@ -1,7 +1,7 @@
-/** Reads whole prefixes at one revision. */
+/** Reads one key, or whole prefixes at one revision. */
 import { Item } from '../../client/item.ts';
 import { KV } from '../../client/routes/kv.ts';
-import { UsageError } from '../../process/exit-status.ts';
+import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { whole } from '../keys/partial-lists.ts';
 import type { Session } from '../session.ts';
 
@@ -21,6 +21,15 @@ export function checkPrefix(prefix: string): void {
   throw new UsageError(
     `--prefix: end it with a separator, as in "${prefix.replace(/\/?\*$/, '')}/"`,
   );
+}
+
+export async function readKey(session: Session, key: string): Promise<Item> {
+  const item = await session.read((client, call) =>
+    client.get(key, { consistency: 'linearizable', ...call }),
+  );
+  if (item !== undefined) return item;
+  const hints = key.endsWith('/') ? [`for the keys below it:  --prefix ${key}`] : [];
+  throw new CommandError(EXIT.noKey, `the key "${key}" is missing`, hints);
 }
 
 export async function readPrefixes(

@@ -1,6 +1,7 @@
 /** `synod render`: writes prefixes as files, checks them, and has a program reload them. */
 import { once } from 'node:events';
 import { existsSync, realpathSync, statSync } from 'node:fs';
+import type { Item } from '../../client/item.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { needWholeOutput } from '../../process/lost-output.ts';
 import type { Call } from '../command-tree.ts';
@@ -19,6 +20,7 @@ interface RenderOptions extends FollowOptions {
   readonly to?: string;
   readonly format?: 'folder' | 'env' | 'json' | 'yaml';
   readonly template?: string;
+  readonly var?: readonly string[];
   readonly mode?: string;
   readonly check?: string;
   readonly reload?: string;
@@ -31,20 +33,50 @@ interface Renderer {
   readonly contentOf: (read: PrefixesRead) => Content;
 }
 
-const MAX_NAME_BYTES = 255;
+interface Rendered {
+  readonly revision: number;
+  readonly content: Content;
+}
 
-export async function render({ options, session }: Call<RenderOptions>): Promise<void> {
+const MAX_NAME_BYTES = 255;
+const MAX_LEVELS = 100;
+const FOR_PREFIXES = [
+  'prefix',
+  'all',
+  'allowEmpty',
+  'format',
+  'template',
+  'var',
+  'allow',
+  'upper',
+] as const;
+
+export async function render({
+  args: [key],
+  options,
+  session,
+}: Call<RenderOptions>): Promise<void> {
   const { check, follow = false, reload, to } = options;
-  const follower = new Follower(session, options);
+  if (key !== undefined) checkKey(key, options);
+  const follower = new Follower(session, options, key);
   const timeoutMs = parseDuration('--command-timeout', options.commandTimeout);
-  const { contentOf, isFolder } = await rendererOf(options);
+  const renderer = key === undefined ? await rendererOf(options) : undefined;
+  const isFolder = renderer?.isFolder === true;
+  const rendered = async (): Promise<Rendered> => {
+    if (renderer === undefined) {
+      const { bytes, revision } = await follower.readKey(key ?? '');
+      return { revision, content: Buffer.from(bytes) };
+    }
+    const read = await follower.read();
+    return { revision: read.revision, content: renderer.contentOf(read) };
+  };
   if (to === undefined || to === '-') {
     const stray = (['mode', 'check', 'reload', 'follow'] as const).find(
       (name) => options[name] !== undefined,
     );
     if (stray !== undefined || isFolder)
       throw new UsageError(`${stray === undefined ? 'a folder' : flagOf(stray)} needs --to PATH`);
-    const content = contentOf(await follower.read());
+    const { content } = await rendered();
     needWholeOutput('the output is incomplete');
     if (Buffer.isBuffer(content)) await session.out.bytes(content);
     return;
@@ -53,13 +85,13 @@ export async function render({ options, session }: Call<RenderOptions>): Promise
   const run = (what: string, command: string, file: string) =>
     runCommand({ what, command, file, timeoutMs });
   const write = async (): Promise<void> => {
-    const read = await follower.read();
-    const hasChanged = await output.replace(contentOf(read), async (draft) => {
+    const { content, revision } = await rendered();
+    const hasChanged = await output.replace(content, async (draft) => {
       if (check !== undefined) await run('check', check, draft);
       if (reload !== undefined) output.needsReload = true;
     });
     if (hasChanged || !follow)
-      session.out.fields(hasChanged ? 'wrote' : 'unchanged', to, `revision ${read.revision}`);
+      session.out.fields(hasChanged ? 'wrote' : 'unchanged', to, `revision ${revision}`);
   };
   let isReloading = false;
   const reloadIfDue = async (): Promise<void> => {
@@ -82,7 +114,18 @@ export async function render({ options, session }: Call<RenderOptions>): Promise
   await follower.follow(attempt, stays);
 }
 
-async function rendererOf(options: RenderOptions): Promise<Renderer> {
+function checkKey(key: string, options: RenderOptions): void {
+  if (key === '') throw new UsageError('KEY is empty');
+  const stray = FOR_PREFIXES.find((name) => options[name] !== undefined);
+  if (stray !== undefined)
+    throw new UsageError(
+      `"${key}" is taken for a KEY, whose value is written as it is: leave out either it or ${flagOf(stray)}`,
+    );
+  if (options.to?.endsWith('/') === true)
+    throw new UsageError(`--to ${options.to}: one key is written to one file, so name that file`);
+}
+
+export async function rendererOf(options: RenderOptions): Promise<Renderer> {
   const { template, to = '' } = options;
   refuseBeside(options, 'template', ['format']);
   const named =
@@ -91,17 +134,20 @@ async function rendererOf(options: RenderOptions): Promise<Renderer> {
   const stray = (['allow', 'upper'] as const).find((name) => options[name] !== undefined);
   if (stray !== undefined && format !== 'env')
     throw new UsageError(`${flagOf(stray)} is only for --format env`);
+  if (template === undefined && options.var !== undefined)
+    throw new UsageError('--var is only for --template');
   if (template !== undefined) {
     if (!existsSync(template))
       throw new UsageError(`--template: there is no file or folder ${template}`);
     if (existsSync(to) && `${realpathSync(to)}/`.startsWith(`${realpathSync(template)}/`))
       throw new UsageError(`--to ${to} would overwrite the template: name another path`);
-    const { openTemplates } = await import('./template.ts');
+    const variables = givenVariables(options.var ?? []);
+    const { checkTemplates, fillTemplates } = await import('./template/templates.ts');
     // A mistake in the template ends the command at once. Later, each render reads it again.
-    openTemplates(template);
+    checkTemplates(template);
     return {
       isFolder: statSync(template).isDirectory(),
-      contentOf: (read) => openTemplates(template)(read),
+      contentOf: (read) => fillTemplates(template, read, variables),
     };
   }
   if (format === 'folder') return { isFolder: true, contentOf: filesOf };
@@ -122,12 +168,32 @@ async function rendererOf(options: RenderOptions): Promise<Renderer> {
 
 function textsOf(read: PrefixesRead): ReadonlyMap<string, string> {
   const texts = new Map<string, string>();
-  for (const [name, item] of byName(read)) texts.set(name, textOf(item));
+  for (const [name, item] of nested(read)) texts.set(name, textOf(item));
   return texts;
 }
 
-function filesOf(read: PrefixesRead): Content {
+function givenVariables(words: readonly string[]): ReadonlyMap<string, string> {
+  const variables = new Map<string, string>();
+  for (const word of words) {
+    const [, name, text = ''] = /^([\w.-]+)=(.*)$/s.exec(word) ?? [];
+    if (name === undefined) throw new UsageError('--var: write NAME=VALUE, as in env=prod');
+    if (variables.has(name)) throw new UsageError(`--var: "${name}" is given twice`);
+    variables.set(name, text);
+  }
+  return variables;
+}
+
+/** For the formats in which each `/` opens a level. */
+function nested(read: PrefixesRead): ReadonlyMap<string, Item> {
   const named = byName(read);
+  for (const [name, item] of named)
+    if (name.length > MAX_LEVELS && name.split('/').length > MAX_LEVELS)
+      throw unusable(item, `is more than ${MAX_LEVELS} levels deep`, 'delete or rename it');
+  return named;
+}
+
+function filesOf(read: PrefixesRead): Content {
+  const named = nested(read);
   const files = new Map<string, Buffer>();
   for (const [name, item] of named) {
     const parts = name.split('/');

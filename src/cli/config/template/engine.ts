@@ -1,0 +1,216 @@
+/** Sets up Liquid so that it understands a `Literal`, and keeps within a `Budget`. */
+import {
+  CaseTag,
+  Context,
+  defaultOperators,
+  type Emitter,
+  evalToken,
+  type FilterImplOptions,
+  filters,
+  Liquid,
+  Tag,
+  type Template,
+  toValue,
+  toValueSync,
+  Value,
+} from 'liquidjs';
+import { printable } from '../../../process/terminal-text.ts';
+import { type Budget, MAX_ITEMS } from './budget.ts';
+import { asText, jsonOf, Literal, parseJson } from './literal.ts';
+import { Patterns } from './patterns.ts';
+
+type Handler = Extract<FilterImplOptions, (...args: never) => unknown>;
+
+const SYNTAX = /[^\p{L}\p{M}\p{N} _.,:/@%+=~*?[\]\u3001-\u303F\uFF01-\uFF65-]/u;
+/** The filters whose result may have any character. */
+const RAW = /^(?:json|shell|escape|xml_escape|url_encode|match|raw)$/;
+const FOR_LISTS =
+  /^(?:join|first|last|reverse|sort.*|size|map|sum|compact|concat|push|pop|(?:un)?shift|slice|(?:where|reject|group_by|has|find).*|uniq|sample|array_to.*)$/;
+/** These take the same time however long their text is. */
+const QUICK = /^(?:append|prepend|first|last|default)$/;
+const SPLITTING = /^(?:split|replace|remove)$/;
+const PARSED_CHARACTERS_PER_STEP = 4;
+/** For work that the budget does not see. */
+const RENDER_MS = 30_000;
+
+export class Engine {
+  readonly #liquid: Liquid;
+  readonly #budget: Budget;
+  /** The characters that the running filter has made. Undefined while none runs. */
+  #made: number | undefined;
+
+  /** `sources` are the filters that bring values into the template. */
+  constructor(root: string, budget: Budget, sources: Readonly<Record<string, Handler>>) {
+    this.#budget = budget;
+    this.#liquid = new Liquid({
+      root,
+      cache: true,
+      strictVariables: true,
+      strictFilters: true,
+      lenientIf: true,
+      renderLimit: RENDER_MS,
+      outputEscape: (value: unknown) => this.#harmless(value),
+      operators: { ...defaultOperators, contains: this.#contains },
+    });
+    this.#liquid.registerTag('case', TypedCase);
+    this.#liquid.registerTag('echo', TypedEcho);
+    const patterns = new Patterns(budget);
+    const all: Readonly<Record<string, FilterImplOptions>> = {
+      ...filters,
+      ...sources,
+      parse_json: (value: unknown) => {
+        budget.spend(String(value).length / PARSED_CHARACTERS_PER_STEP);
+        return parseJson(String(value));
+      },
+      match: (value: unknown, pattern: unknown) => patterns.match(String(value), pattern),
+      shell: (value: unknown) => `'${String(value).replaceAll("'", "'\\''")}'`,
+    };
+    for (const [name, filter] of Object.entries(all)) {
+      const handler = typeof filter === 'function' ? filter : filter.handler;
+      this.#register(name, name in sources, handler);
+    }
+    for (const name of ['json', 'jsonify'])
+      this.#liquid.registerFilter(name, { raw: RAW.test(name), handler: this.#json });
+    this.#countBlocks();
+  }
+
+  parse(text: string, file: string): Template[] {
+    return this.#liquid.parse(text, file);
+  }
+
+  render(template: Template[]): string {
+    const liquid = this.#liquid;
+    const context = new Context({}, liquid.options, { sync: true }, { liquid });
+    // Liquid announces what it is about to make: in a filter mostly text, and else a list.
+    context.memoryLimit.use = (count) => {
+      if (this.#made === undefined) this.#budget.makeList(count);
+      else if (count > 0) this.#budget.checkText((this.#made += count));
+    };
+    return String(liquid.renderSync(template, context));
+  }
+
+  #register(name: string, isSource: boolean, handler: Handler): void {
+    const [budget, isForLists, isQuick] = [this.#budget, FOR_LISTS.test(name), QUICK.test(name)];
+    const [keepsTypes, splits] = [isForLists || name === 'default', SPLITTING.test(name)];
+    const run = (self: ThisParameterType<Handler>, given: unknown, args: unknown[]): unknown => {
+      // A stored `false` is a setting, which no default may replace.
+      if (name === 'default' && given instanceof Literal) return given;
+      let value = keepsTypes ? given : asText(given);
+      if (value instanceof Literal) value = value.toLiquid();
+      const rest = keepsTypes || isSource ? args : args.map(asText);
+      budget.spend(1);
+      if (!isQuick) budget.read(value);
+      if (typeof value === 'string' && splits) value = splittable(value, name, rest[0], budget);
+      this.#made = 0;
+      const result: unknown = handler.call(self, value, ...rest);
+      this.#made = undefined;
+      if (typeof result === 'string') budget.checkText(result.length);
+      if (Array.isArray(result) && result.length > MAX_ITEMS) budget.makeList(result.length);
+      if (Array.isArray(result) && !isForLists && result !== value) budget.makeList(result.length);
+      else if (!isQuick && !isSource && result !== value) budget.read(result);
+      return result;
+    };
+    this.#liquid.registerFilter(name, {
+      raw: RAW.test(name),
+      handler(value: unknown, ...args: unknown[]) {
+        return run(this, value, args);
+      },
+    });
+  }
+
+  /** Each round of a loop, each branch and each include goes through `renderTemplates`. */
+  #countBlocks(): void {
+    const [budget, { renderer }] = [this.#budget, this.#liquid];
+    const renderTemplates = renderer.renderTemplates.bind(renderer);
+    renderer.renderTemplates = function* (templates, context, emitter): Generator<unknown, string> {
+      budget.spend(1 + templates.length);
+      budget.enter();
+      const text: unknown = yield renderTemplates(templates, context, emitter);
+      budget.leave();
+      budget.checkText(String(text).length);
+      return String(text);
+    };
+  }
+
+  readonly #json = (value: unknown, space: unknown): string => {
+    let length = 0;
+    const text = jsonOf(value, asText(space), (more) => {
+      this.#budget.checkText((length += more));
+      this.#budget.spend(1);
+    });
+    this.#budget.read(text);
+    return text;
+  };
+
+  /** A stored list contains its items, also by their text, and any piece of its JSON with a quote. */
+  readonly #contains = (whole: unknown, part: unknown, context: Context): boolean => {
+    const within = whole instanceof Literal ? whole.toLiquid() : whole;
+    this.#budget.read(within);
+    if (!Array.isArray(within) || typeof part !== 'string') {
+      const sought = Array.isArray(within) ? part : asText(part);
+      return toValueSync(defaultOperators['contains']?.(within, sought, context)) === true;
+    }
+    if (!(whole instanceof Literal))
+      return within.some((one) => (one instanceof Literal ? one.equals(part) : one === part));
+    if (within.some((one) => !Array.isArray(one) && String(one) === part)) return true;
+    return part.includes('"') && String(whole).includes(part);
+  };
+
+  /** Synod cannot know the syntax of the output, so it refuses quotes, semicolons and the like. */
+  #harmless(given: unknown): string {
+    const value: unknown = given instanceof Literal ? String(given) : toValue(given);
+    if (typeof value === 'object' && value !== null)
+      throw new Error('this is a list or an object: loop over it, or end with "| json"');
+    const text = typeof value === 'string' ? value : (JSON.stringify(value ?? undefined) ?? '');
+    this.#budget.read(text);
+    const [found] = SYNTAX.exec(text) ?? [];
+    if (found === undefined) return text;
+    const cure =
+      found === '\n' && text.trim() !== text
+        ? 'strip'
+        : 'json", "| shell", "| escape", "| match: PATTERN" or "| raw';
+    throw new Error(
+      `the value has "${printable(found)}", which could break out of its place: end with "| ${cure}"`,
+    );
+  }
+}
+
+/** Liquid splits a text before it announces the pieces, and takes quadratic time for runs of spaces. */
+function splittable(text: string, filter: string, separator: unknown, budget: Budget): string {
+  const isWords = filter === 'split' && separator === ' ';
+  if (text.length > MAX_ITEMS) {
+    const between = typeof separator === 'string' ? separator : '';
+    budget.makeList(text.split(isWords ? /\s+/ : between, MAX_ITEMS + 1).length);
+  }
+  return isWords ? text.replaceAll(/[ \t\n\v\f\r]+/g, ' ') : text;
+}
+
+/** Liquid's `case` takes the value out of a literal, after which `false` no longer equals "false". */
+class TypedCase extends CaseTag {
+  override *render(context: Context, emitter: Emitter): Generator<unknown, void, unknown> {
+    const target = yield this.value.value(context, true);
+    const { renderer } = this.liquid;
+    let hasMatched = false;
+    for (const { templates, values } of this.branches) {
+      for (const token of values) {
+        const value = yield evalToken(token, context, true);
+        if ((yield defaultOperators['==']?.(target, value, context)) !== true) continue;
+        hasMatched = true;
+        yield renderer.renderTemplates(templates, context, emitter);
+        break;
+      }
+    }
+    if (!hasMatched) yield renderer.renderTemplates(this.elseTemplates, context, emitter);
+  }
+}
+
+/** Liquid's `echo` does so too, and would write nothing for `null`. */
+class TypedEcho extends Tag {
+  readonly #value = new Value(this.tokenizer.readFilteredValue(), this.liquid);
+
+  *render(context: Context, emitter: Emitter): Generator<unknown, void, unknown> {
+    const value = yield this.#value.value(context);
+    const isRaw = this.#value.filters.at(-1)?.raw === true;
+    emitter.write(isRaw ? value : this.liquid.options.outputEscape?.(value));
+  }
+}

@@ -1,0 +1,94 @@
+/** The filters `key` and `list`. A name is a whole key, or `./` and a key without its prefix. */
+import type { Item } from '../../../client/item.ts';
+import { printable } from '../../../process/terminal-text.ts';
+import { byName, textOf } from '../names.ts';
+import type { PrefixesRead } from '../prefixes.ts';
+import { literalOf } from '../typed-value.ts';
+import { Literal } from './literal.ts';
+
+interface Listed {
+  readonly key: string;
+  readonly name: string;
+  readonly value: string | Literal;
+}
+
+const RELATIVE = './';
+
+class Index {
+  readonly items: ReadonlyMap<string, Item>;
+  #sorted: readonly (readonly [string, Item])[] | undefined;
+
+  constructor(read: PrefixesRead) {
+    this.items = byName(read);
+  }
+
+  *within(prefix: string): Iterable<readonly [string, Item]> {
+    const sorted = (this.#sorted ??= [...this.items].toSorted((a, b) => (a[0] < b[0] ? -1 : 1)));
+    let from = 0;
+    for (let to = sorted.length; from < to;) {
+      const middle = (from + to) >>> 1;
+      if ((sorted[middle]?.[0] ?? '') < prefix) from = middle + 1;
+      else to = middle;
+    }
+    for (let one = sorted[from]; one !== undefined; one = sorted[(from += 1)]) {
+      if (!one[0].startsWith(prefix)) return;
+      yield one;
+    }
+  }
+}
+
+export class TemplateKeys {
+  readonly #read: PrefixesRead;
+  #whole: Index | undefined;
+  #relative: Index | undefined;
+  /** `uniq` and `group_by` tell values apart by their identity. */
+  readonly #literals = new Map<string, Literal>();
+
+  constructor(read: PrefixesRead) {
+    this.#read = read;
+  }
+
+  key(name: unknown, fallback: readonly unknown[]): unknown {
+    const [index, key] = this.#find(name);
+    const item = index.items.get(key);
+    if (item !== undefined) return this.#valueOf(item);
+    if (fallback.length > 0) return fallback[0];
+    const places = index === this.#whole ? [''] : this.#read.prefixes.map(({ prefix }) => prefix);
+    const keys = places.map((prefix) => `"${printable(prefix + key)}"`);
+    throw new Error(`the key ${keys.join(' or ')} is missing`);
+  }
+
+  list(name: unknown): readonly Listed[] {
+    const [index, prefix] = this.#find(name);
+    return Array.from(index.within(prefix), ([key, item]) => ({
+      key: item.key,
+      name: key.slice(prefix.length),
+      value: this.#valueOf(item),
+    }));
+  }
+
+  #find(name: unknown): readonly [Index, string] {
+    const { prefixes, revision } = this.#read;
+    if (typeof name === 'string' && prefixes.some(({ prefix }) => name.startsWith(prefix))) {
+      this.#whole ??= new Index({
+        revision,
+        prefixes: prefixes.map(({ items }) => ({ prefix: '', items })),
+      });
+      return [this.#whole, name];
+    }
+    if (typeof name === 'string' && name.startsWith(RELATIVE))
+      return [(this.#relative ??= new Index(this.#read)), name.slice(RELATIVE.length)];
+    const shown = printable(String(name));
+    throw new Error(
+      `"${shown}" is in none of the prefixes: write the whole key, or "./${shown}" to look below each --prefix`,
+    );
+  }
+
+  #valueOf(item: Item): string | Literal {
+    const [text, json] = [textOf(item), literalOf(item)];
+    if (json === undefined) return text;
+    const literal = this.#literals.get(text) ?? new Literal(text, json);
+    this.#literals.set(text, literal);
+    return literal;
+  }
+}

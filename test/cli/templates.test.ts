@@ -1,0 +1,186 @@
+/** What a template of `synod render` sees of the keys, and where its limits are. */
+import fs from 'node:fs';
+import path from 'node:path';
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import type { PrefixesRead } from '../../src/cli/config/prefixes.ts';
+import { jsonOf } from '../../src/cli/config/template/literal.ts';
+import { fillTemplates } from '../../src/cli/config/template/templates.ts';
+import { literalTypeOf } from '../../src/cli/config/typed-value.ts';
+import { Item } from '../../src/client/item.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+
+type Values = Readonly<Record<string, string>>;
+
+function prefixOf(prefix: string, texts: Values, literals: Values = {}) {
+  const rest = { revision: 1, createRevision: 1, version: 1 };
+  const items = Object.entries({ ...texts, ...literals }).map(([name, value]) => {
+    const contentType = name in literals ? literalTypeOf(value) : 'text/plain';
+    return new Item({ key: prefix + name, value, contentType, ...rest });
+  });
+  return { prefix, items };
+}
+
+function filled(template: string, ...prefixes: PrefixesRead['prefixes']): string {
+  const file = path.join(temporaryFolder(), 't');
+  fs.writeFileSync(file, template);
+  const variables = new Map(Object.entries({ env: 'prod', debug: 'false', bad: 'a;b' }));
+  const content = fillTemplates(file, { revision: 1, prefixes }, variables);
+  return Buffer.isBuffer(content) ? content.toString() : '';
+}
+
+const WITH_V = '{% assign v = "p/v" | key %}';
+const withLiteral = (v: string, template: string): string =>
+  filled(WITH_V + template, prefixOf('p/', {}, { v }));
+const withText = (v: string, template: string): string =>
+  filled(WITH_V + template, prefixOf('p/', { v }));
+
+const PREFIXES = [
+  prefixOf('all/', { host: 'shared', 's/a': '1', 's/b': '1', s0: 'x' }),
+  prefixOf('p/', {
+    host: 'own',
+    word: '关闭 010',
+    bad: 'a"; }',
+    code: '{{ 1 }}',
+    's/c': '{"n":9007199254740993}',
+    's/b': '{"n":1}',
+  }),
+];
+
+test.for([
+  ['{{ "p/word" | key }} {{ "p/none" | key: 80 }}', '关闭 010 80'],
+  ['{{ "p/bad" | key | json }} {{ "p/bad" | key | shell }}', `"a\\"; }" 'a"; }'`],
+  ['{{ "p/code" | key | raw }}', '{{ 1 }}'],
+  [
+    '{% assign all = "p/s/" | list %}{% for s in all %}{% assign o = s.value | parse_json %}{{ s.name }}={{ o.n }},{% endfor %}',
+    'b=1,c=9007199254740993,',
+  ],
+  ['{{ "./host" | key }} {{ "./s0" | key }} {{ "all/host" | key }}', 'own x shared'],
+  ['{{ "./s/" | list | map: "key" | join }}', 'all/s/a p/s/b p/s/c'],
+  ['{{ "./s/" | list | map: "name" | join }} {{ "./t/" | list | size }}', 'a b c 0'],
+  ['{{ "env" | var }} {{ "zone" | var: "a" }}{% if "debug" | var %} debug{% endif %}', 'prod a'],
+])('the template %s works', ([template = '', text]) => {
+  expect(filled(template, ...PREFIXES)).toBe(text);
+});
+
+test.for([
+  ['\n{{ "p/none" | key }}', 'line 2: the key "p/none" is missing'],
+  ['{{ "./none" | key }}', 'the key "all/none" or "p/none" is missing'],
+  ['{{ "p/bad" | key }}', 'could break out'],
+  ['{% echo "p/bad" | key %}', 'could break out'],
+  ['{{ "bad" | var }}', 'could break out'],
+  ['{% if "zone" | var %}{% endif %}', 'add --var zone=VALUE'],
+  ['{{ "p/word" | key | match: "[0-9]+" }}', 'does not match'],
+  ['{{ "q/word" | key: 1 }}', 'in none of the prefixes'],
+  ['{{ typo }}', 'undefined variable'],
+  ['{% include "../../etc/passwd" %}', 'Failed to lookup'],
+])('the template %j fails', ([template = '', problem]) => {
+  expect(() => filled(template, ...PREFIXES)).toThrow(problem);
+});
+
+test.for([
+  ['false', ['v == false', 'v == "false"', 'v != blank', 'not v'], ['v', 'v == nil', 'v and true']],
+  ['True', ['v', 'v == true', 'v == "True"'], ['v == false']],
+  ['~', ['v == nil', 'nil == v', 'v == "~"', 'v == blank'], ['v', 'v == false', 'v > 0']],
+  ['0', ['v', 'v == 0', 'v < 1'], ['v == false', 'v == nil', 'v == empty']],
+  ['8080', ['v == 8080', '"8080" == v', 'v > 900', 'v > "900"', 'v contains "80"'], ['v < 8080']],
+  ['1.10', ['v == 1.1', 'v == "1.10"', 'v.size == 4'], ['v == "1.1"']],
+  ['9007199254740993', ['v > "9007199254740992"'], ['v == "9007199254740992"']],
+  [
+    '["ab",80]',
+    ['v contains "ab"', 'v contains 80', 'v contains "80"', `v contains '"ab"'`, 'v.size == 2'],
+    ['v contains "a"', 'v == empty'],
+  ],
+  ['[]', ['v == empty', 'v == "[]"'], ['v.first']],
+] as const)('conditions see the type of %s', ([value, holding, failing]) => {
+  const holds = (condition: string): boolean =>
+    withLiteral(value, `{% if ${condition} %}yes{% endif %}`) === 'yes';
+  expect([...holding, ...failing].filter(holds)).toEqual(holding);
+});
+
+test.for([
+  [
+    '["a",1.0]',
+    '{% for one in v %}{{ one }};{% endfor %}{{ v | join }} {{ v[1] }}',
+    'a;1.0;a 1.0 1.0',
+  ],
+  ['["a",1.0]', '{{ v | json }}', '["a",1.0]'],
+  ['False', '{{ v | json }}{% unless v %} off{% endunless %}', 'false off'],
+  ['~', '{{ v | json }}', 'null'],
+  ['1.10', '{{ v | json }} {{ v | append: "" | json }}', '1.10 "1.10"'],
+  ['false', '{% case v %}{% when false %}a{% when "false" %}b{% when nil %}c{% endcase %}', 'ab'],
+  [
+    'false',
+    '{{ "p/" | list | where: "value" | size }} {{ "p/" | list | map: "value" | json }}',
+    '0 [false]',
+  ],
+  ['false', '{% if "p/none" | key: v %}on{% endif %}{% if v | default: true %}on{% endif %}', ''],
+])('the literal %s keeps its type in %s', ([value = '', template = '', text]) => {
+  expect(withLiteral(value, template)).toBe(text);
+});
+
+test.for(['false', 'True', 'null', '~', '3', '1.10', '-0', '9007199254740993', '[]', '["a", 1]'])(
+  'the literal %s is written as its text is',
+  (value) => {
+    const filters = ['raw', 'shell', 'escape', 'url_encode', 'match: ".*"', 'upcase | raw'].concat(
+      ['default: "x"', 'append: v', 'split: "." | first', 'plus: 1', 'strip'].map(
+        (one) => `${one} | raw`,
+      ),
+    );
+    const template = [
+      ...filters.map((filter) => `{{ v | ${filter} }}`),
+      value.includes('"') ? '' : '{{ v }} {% echo v %} {{ "a" | append: v }}',
+      value === '~' || value === 'True' ? '' : '{{ v | parse_json | json }}',
+      `{% case v %}{% when '${value}' %}same{% endcase %}`,
+      '{{ "p/" | list | map: "value" | uniq | join | raw }}',
+    ].join('\n');
+    expect(withLiteral(value, template)).toBe(withText(value, template));
+  },
+);
+
+test('a string stays a string', () => {
+  expect(withText('false', '{% if v %}{{ v | json }}{% endif %}')).toBe('"false"');
+});
+
+test('parse_json and json keep every digit', () => {
+  const json = '{"a":[1.0,1e3,-0,12345678901234567890,"1.0"],"b":{}}';
+  expect(withText(json, '{{ v | parse_json | json }}')).toBe(json);
+  fc.assert(
+    fc.property(fc.jsonValue(), fc.constantFrom(undefined, 0, 2, 11, '\t'), (value, space) => {
+      expect(jsonOf(value, space, () => undefined)).toBe(JSON.stringify(value, null, space));
+    }),
+  );
+});
+
+test.for([
+  ['.+', 'a\r'],
+  [String.raw`\S+`, 'a\u00A0'],
+  ['a', 'a\n'],
+  ['(a+)+b', 'a'.repeat(100_000)],
+  [String.raw`\p{Script=Han}`, 'a'],
+])('the pattern %s refuses what JavaScript refuses', ([pattern, value = '']) => {
+  const read = prefixOf('p/', { v: value, pattern: pattern ?? '' });
+  const template = `${WITH_V}{% assign p = "p/pattern" | key %}{{ v | match: p }}`;
+  expect(() => filled(template, read)).toThrow('does not match');
+});
+
+test.for([
+  ['a range', '900000000', '{% for i in (1..v) %}{% endfor %}', 'more than 1,000,000 items'],
+  [
+    'ranges in a range',
+    '900000',
+    '{% for i in (1..v) %}{% for j in (1..v) %}{% break %}{% endfor %}{% endfor %}',
+    'steps',
+  ],
+  ['replace', 'a'.repeat(100_000), '{{ v | replace: "a", v }}', '50,000,000 characters'],
+  ['split', 'a'.repeat(2_000), '{{ v | replace: "a", v | split: "" | size }}', '1,000,000 items'],
+  ['append', '40', '{% for i in (1..v) %}{% assign v = v | append: v %}{% endfor %}', 'characters'],
+  ['text in a loop', '9999', `{% for i in (1..v) %}${'x'.repeat(9_999)}{% endfor %}`, 'characters'],
+  ['a date', '%900000000d', '{{ 0 | date: v }}', 'characters'],
+  ['deep JSON', '['.repeat(5_000) + ']'.repeat(5_000), '{{ v | parse_json }}', '100 levels'],
+  ['an include', '', '{% include "t" %}', 'does a template include itself'],
+  ['deep blocks', '', '{% if v %}'.repeat(9_000), 'nested too deeply'],
+  ['lookahead', 'a', '{{ v | match: "(?=a)a" }}', 'without lookahead'],
+])('%s beyond the limit is refused, with the file', ([, value = '', template = '', cause]) => {
+  expect(() => withText(value, template)).toThrow(new RegExp(`/t(?:, line 1)?: .*${cause}`));
+});
