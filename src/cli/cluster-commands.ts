@@ -23,6 +23,7 @@ export function addClusterCommands(program: StrictCommand): void {
     description: 'The metrics come from the first endpoint that responds.',
     examples: [['metrics --endpoints 10.0.0.2', '']],
   });
+  metrics.without('--json', 'metrics are not JSON');
   runs(metrics, async () => (await import('./cluster/status.ts')).metrics);
 
   const load = declare(program, {

@@ -146,13 +146,17 @@ const PASSED_ON = /^SYNOD_(EVENT|KEY|VALUE|LAST|FENCE)$/;
  * rather than an error, because a shell alias may always pass them.
  */
 export function withoutCluster(command: StrictCommand): StrictCommand {
-  return command.hook('preAction', () => {
-    const root = command.scope;
-    const given = root.options.filter((one) => root.getOptionValue(one.attributeName()));
-    for (const { long } of given.filter((one) => one.long !== '--json')) {
-      const text = `${long} has no effect: "${command.name()}" sends no request`;
-      if (long === '--curl') command.error(text);
-      command.configureOutput().writeErr?.(`Warning: ${text}.\n`);
-    }
+  const root = command.scope;
+  const ignored = root.options.filter(({ long = '' }) => !/^--(?:json|curl|version)$/.test(long));
+  const why = `"${command.name()}" sends no request`;
+  for (const { long = '' } of ignored) command.unused.add(long);
+  return command.without('--curl', why).hook('preAction', () => {
+    for (const { long } of ignored.filter((one) => root.getOptionValue(one.attributeName())))
+      command.configureOutput().writeErr?.(`Warning: ${long} has no effect: ${why}.\n`);
   });
+}
+
+/** For a command that needs more requests than the one that `--curl` can show. */
+export function withoutCurl(command: StrictCommand): StrictCommand {
+  return command.without('--curl', `it shows one request, and "${command.name()}" needs several`);
 }

@@ -46,6 +46,7 @@ export async function completeWith(
   const completion = await completionOf(program);
   // A command such as `serve` refuses the common options.
   if (command?.isStandalone === true) completion.options.clear();
+  for (const flag of command?.unused ?? []) completion.options.delete(flag.slice(2));
   await offerKeys(completion, words);
   completion.parse(words.slice(2));
 }

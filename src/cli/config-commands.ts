@@ -1,6 +1,6 @@
 /** Declares the commands that take configuration from files to keys, and from keys to programs. */
 import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
-import { declare, runs, withAll } from './command-tree.ts';
+import { declare, runs, withAll, withoutCurl } from './command-tree.ts';
 
 const SOURCE =
   'SOURCE is a folder with a file for each key, or one file: .env, JSON, YAML or an export.';
@@ -96,7 +96,7 @@ function formatOption(description: string, ...formats: readonly string[]): Stric
 }
 
 function withSource(command: StrictCommand): StrictCommand {
-  command.option('--prefix <prefix>', 'where the keys are, such as app/');
+  withoutCurl(command).option('--prefix <prefix>', 'where the keys are, such as app/');
   return withAll(command, 'the whole cluster, in place of a prefix')
     .option('--prune', 'delete the keys of the prefix that the source lacks')
     .option('--upper', 'in a .env file, PORT may change the key "port", as in "render --upper"')
@@ -104,6 +104,7 @@ function withSource(command: StrictCommand): StrictCommand {
 }
 
 function withFollowing(command: StrictCommand): StrictCommand {
+  withoutCurl(command).without('--json', `"${command.name()}" prints no response`);
   command.addOption(list('--prefix <prefix>', 'the keys to use; can be repeated'));
   return withAll(command, 'use every key of the cluster')
     .addOption(list('--allow-empty <prefix>', 'this prefix may have no keys').allowEmpty())

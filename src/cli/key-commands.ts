@@ -1,6 +1,6 @@
 /** Declares the key commands, with their options and help. */
 import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
-import { declare, runs, withAll, withSourceOptions } from './command-tree.ts';
+import { declare, runs, withAll, withSourceOptions, withoutCurl } from './command-tree.ts';
 
 export function addKeyCommands(program: StrictCommand): void {
   const get = declare(
@@ -196,6 +196,7 @@ export function addKeyCommands(program: StrictCommand): void {
     },
     '[prefix]',
   ).option('--revision <N>', 'export the store as it was at this revision');
+  withoutCurl(exporting);
   runs(withFrom(exporting), async () => (await import('./keys/export.ts')).exportKeys);
 
   const importing = declare(

@@ -95,8 +95,8 @@ export function buildProgram(calledAs: CalledAs = INSTALLED, firstWord?: string)
     },
     '[shell]',
   );
+  completion.without('--json', 'a script is not JSON');
   withoutCluster(completion).action(async (shell: string | undefined) => {
-    if (program.opts()['json'] === true) program.error('--json: a script is not JSON');
     await (await import('./completion.ts')).printScript(program, shell);
   });
   program.helpCommand('help [command]', 'show the options and examples of a command');

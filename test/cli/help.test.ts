@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { describe, expect, test } from 'vitest';
 import { readCommandLine } from '../../src/process/command-line/word-reader.ts';
-import { buildProgram } from '../../src/cli/program.ts';
+import { buildProgram, runCommand } from '../../src/cli/program.ts';
 
 function helpOf(command: Command): string {
   let text = '';
@@ -49,6 +49,27 @@ test.each(commands.map((command) => [command.name(), command] as const))(
     expect(examples).toMatch(new RegExp(`^  synod .*\\b${name}\\b`, 'm'));
   },
 );
+
+test.each([
+  ['render --prefix a/', '--json'],
+  ['render --prefix a/', '--curl'],
+  ['exec --prefix a/', '--json'],
+  ['exec --prefix a/', '--curl'],
+  ['diff a.json', '--curl'],
+  ['apply a.json', '--curl'],
+  ['export', '--curl'],
+  ['metrics', '--json'],
+  ['version', '--curl'],
+  ['completion bash', '--json'],
+  ['certs folder', '--curl'],
+  ['backup verify file', '--curl'],
+])('%s refuses %s, so its help does not list it', async (line, flag) => {
+  const words = [...line.split(' '), flag];
+  await expect(runCommand(buildProgram(), words)).rejects.toThrow(`${flag} has no effect`);
+  const text = helpOf(readCommandLine(program, words).command);
+  expect(text).toContain('Common options');
+  expect(text).not.toContain(flag);
+});
 
 test.each([
   ['gte a', 'get'],

@@ -3,7 +3,6 @@ import { type CatchUp, catchUpOf } from '../../client/catch-up.ts';
 import { unreadyMembers } from '../../client/member-readiness.ts';
 import type { ClusterStatus, Member } from '../../client/routes/cluster.ts';
 import { textsOf } from '../../notices/notice.ts';
-import { UsageError } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
 import { roundedDuration } from '../durations.ts';
 import { amount } from '../progress.ts';
@@ -81,7 +80,6 @@ function catchUpSentence(id: number, catchUp: CatchUp): string {
 }
 
 export async function metrics({ session }: Call<object>): Promise<void> {
-  if (session.isJson) throw new UsageError('--json: metrics are not JSON');
   await session.out.bytes(await session.read(({ maintenance }, call) => maintenance.metrics(call)));
 }
 

@@ -53,7 +53,6 @@ export async function makePlan({
   refuseBeside(given, 'all', ['prefix']);
   const options = given.all === true ? { ...given, prefix: '' } : given;
   const { prune = false } = options;
-  if (session.isCurl) throw new UsageError('--curl shows one request, and this needs several');
   if (prune && options.prefix === undefined)
     throw new UsageError('--prune needs --prefix, to know what it may delete');
   const source = await readSource(name, options, session.out);

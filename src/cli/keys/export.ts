@@ -16,9 +16,7 @@ export interface ExportOptions {
 }
 
 export async function exportKeys(call: Call<ExportOptions>): Promise<void> {
-  const { isCurl, out } = call.session;
-  if (isCurl)
-    throw new UsageError('--curl shows one request, and an export needs one for each page');
+  const { out } = call.session;
   try {
     await orFromBackup(printKeys)(call);
   } catch (error) {

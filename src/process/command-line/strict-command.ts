@@ -46,6 +46,8 @@ export class StrictCommand extends Command {
   takesSettings = false;
   /** Hints to print for unknown options or subcommands, and for empty options such as `--prefix=`. */
   readonly advice = new Map<string, string>();
+  /** The inherited options that have no effect here. Help and completion leave them out. */
+  readonly unused = new Set<string>();
   /** Example lines at the end of the command's help. */
   examples: readonly string[] = [];
   /** Lazily loads slow data that only help and completion need, such as the list of settings. */
@@ -63,6 +65,15 @@ export class StrictCommand extends Command {
   standalone(): this {
     this.isStandalone = true;
     return this;
+  }
+
+  /** Refuses an inherited option. `why` follows the flag in the message. */
+  without(flag: string, why: string): this {
+    this.unused.add(flag);
+    return this.hook('preAction', () => {
+      if (this.words.options.some(({ name }) => name === flag))
+        this.throwWithUsage(new UsageError(`${flag} has no effect: ${why}`));
+    });
   }
 
   /** Treats unknown options as replica settings, which `src/config` validates. */
@@ -160,7 +171,10 @@ export class StrictCommand extends Command {
   override createHelp(): Help {
     return Object.assign(super.createHelp(), {
       commandUsage: () => `${this.fullName} ${this.usage()}`.trim(),
-      visibleGlobalOptions: () => (this.scope === this ? [] : [...this.scope.options]),
+      visibleGlobalOptions: () =>
+        this.scope === this
+          ? []
+          : this.scope.options.filter(({ long = '' }) => !this.unused.has(long)),
     });
   }
 }
