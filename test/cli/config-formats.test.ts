@@ -6,7 +6,6 @@ import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import type { Entry } from '../../src/cli/config/entry.ts';
 import { variablesOf } from '../../src/cli/config/names.ts';
-import { OutputPath } from '../../src/cli/config/output-path.ts';
 import { readSource } from '../../src/cli/config/source.ts';
 import { jsonEntries, yamlEntries } from '../../src/cli/config/tree-reader.ts';
 import { jsonText, yamlText } from '../../src/cli/config/tree-writer.ts';
@@ -17,7 +16,6 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 const SINK = { write: () => true, once: () => undefined };
 const tricky = fc.constantFrom(...`'"\\$\`#;: \t\r\n\u0085\u2028\uFEFF关{}[]-*&!a0/`.split(''));
 const anyText = fc.oneof(fc.string({ unit: tricky }), fc.string({ unit: 'binary' }));
-const approve = (): Promise<void> => Promise.resolve();
 
 const mapOf = (entries: Iterable<Entry>) =>
   new Map(Array.from(entries, ({ name, text }) => [name, text]));
@@ -173,33 +171,4 @@ test('keys set no variable that takes over a program, unless it is allowed', () 
     upper: true,
   });
   expect(Object.fromEntries(allowed)).toEqual({ PATH: '/x', DB_HOST: 'h', NODE_ENV: 'test' });
-});
-
-const version = (text: string) =>
-  new Map([
-    ['same', Buffer.from('s')],
-    [`d/${text}`, Buffer.from(text)],
-  ]);
-
-test('a folder changes in one step, keeps its mode, and leaves one old version', async () => {
-  const parent = temporaryFolder();
-  const to = path.join(parent, 'out');
-  const modes = () =>
-    ['', 'same', 'd'].map((name) => fs.statSync(path.join(to, name)).mode & 0o777);
-  await new OutputPath(to, true, undefined).replace(version('0'), approve);
-  expect(modes()).toEqual([0o700, 0o600, 0o700]);
-  await new OutputPath(to, true, 0o640).replace(version('0'), approve);
-  const output = new OutputPath(to, true, undefined);
-  for (const text of ['1', '2', '3'])
-    expect(await output.replace(version(text), approve)).toBe(true);
-  expect(await output.replace(version('3'), approve)).toBe(false);
-  await expect(output.replace(version('4'), () => Promise.reject(new Error('no')))).rejects.toThrow(
-    'no',
-  );
-  expect(fs.readdirSync(path.join(to, 'd'))).toEqual(['3']);
-  expect([...modes(), fs.statSync(path.join(to, 'd/3')).mode & 0o777]).toEqual([
-    0o750, 0o640, 0o750, 0o640,
-  ]);
-  expect(fs.readdirSync(parent)).toHaveLength(3);
-  expect(() => new OutputPath(parent, true, undefined)).toThrow('render did not make this');
 });

@@ -142,7 +142,7 @@ test('a rendered prefix is private, and applying it changes nothing', async () =
   expect(await run('render --prefix c/ --to files/')).toMatchObject(
     failure(1, 'no name for a file'),
   );
-  expect(fs.readdirSync(at('files')).toSorted()).toEqual(['EMPTY', 'a.b', 'db', 'n']);
+  expect(fs.readdirSync(at('files')).toSorted()).toEqual(['..data', 'EMPTY', 'a.b', 'db', 'n']);
 });
 
 const nothing = () => Promise.resolve();
@@ -255,9 +255,7 @@ test('one key goes to one file, byte for byte, with a token for only that key', 
   await store.put('m/cert', second);
   await logs(Buffer.concat([first, second]));
   expect(fs.statSync(at('out')).mode & 0o777).toBe(0o640);
-  expect(await run('render m/private --token-file token')).toMatchObject(
-    failure(7, 'not allowed'),
-  );
+  expect(await run('render m/private --token-file token')).toMatchObject(failure(7, 'not allowed'));
   expect(await run('render m/cert --format json')).toMatchObject(failure(2, '--format'));
   expect(await run('render m/')).toMatchObject(failure(3, '--prefix m/'));
 });

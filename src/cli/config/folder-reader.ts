@@ -22,7 +22,9 @@ export function readFolder(
           entry.isSymbolicLink() ? 'is a link to nothing' : 'has a name that is not UTF-8',
         );
       const real = entry.isSymbolicLink() ? realpathSync(file) : file;
-      const parts = path.relative(root, real).split(path.sep);
+      // A file of a rendered folder is a link to the same path in a version of that folder.
+      const isRendered = stat.isFile() && real.replace(/(?<=\/)\.synod-[\da-f]{8}-/, '') === file;
+      const parts = path.relative(root, isRendered ? file : real).split(path.sep);
       if (
         parts[0] === '..' ||
         path.isAbsolute(parts.join(path.sep)) ||

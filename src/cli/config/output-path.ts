@@ -1,202 +1,227 @@
 /**
- * The file or folder that `synod render` writes. A new version is built beside it, under a hidden
- * name, and takes its place in one step. No system call does that for a folder with files, so a
- * folder is a link to its current version.
+ * The file or folder that `synod render` writes. A new version is checked, built where programs
+ * that read the output do not find it, and then takes its place in one step.
  */
-import { randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
 import fs from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
-import { createFile, syncFolder, writeNew } from '../../runtime/user-files.ts';
-import { readFolder } from './folder-reader.ts';
 import { messageOf } from '../../runtime/errors.ts';
+import { syncFolder, writeNew } from '../../runtime/user-files.ts';
+import { CURRENT, OutputFolder } from './output-folder.ts';
+import { Drafts, OWNER_ONLY, PERMISSIONS } from './output-permissions.ts';
+import { entriesOf, writeTrial } from './output-trial.ts';
 
 /** The bytes of a file, or the files of a folder by their paths. */
 export type Content = Buffer | ReadonlyMap<string, Buffer>;
 
-const OWNER_ONLY = 0o600;
-const PERMISSIONS = 0o777;
-const GROUP = 0o070;
-const READ = 0o444;
-const VERSION = /^[\da-f]{8}-/;
+export interface Steps {
+  /** Gets the path of a copy of the new version, and may throw. */
+  readonly check?: ((copy: string) => Promise<void>) | undefined;
+  /** Whether a change sets `needsReload`. */
+  readonly isReloaded?: boolean;
+  readonly note?: (text: string) => void;
+}
+
+/** Versions of Node pad a shorter name of an abstract socket differently. */
+const SOCKET_NAME_BYTES = 108;
+const STICKY = 0o1000;
 
 export class OutputPath {
   readonly path: string;
-  readonly #isFolder: boolean;
+  /** `path`, without links above it. */
+  readonly #real: string;
+  readonly #parent: string;
+  readonly #folder: OutputFolder | undefined;
   readonly #mode: number | undefined;
-  #previous: string | undefined;
+  /** Starts the names of drafts and of the reload mark. They lack the output's name and ending. */
+  readonly #tag: string;
 
   /** Throws if the path cannot be used. */
   constructor(given: string, isFolder: boolean, mode: number | undefined) {
-    const isLinkedFile = !isFolder && fs.existsSync(given);
-    this.path = isLinkedFile ? fs.realpathSync(given) : path.resolve(given);
-    this.#isFolder = isFolder;
+    const refuse = (problem: string) => new CommandError(EXIT.failed, `--to ${given}: ${problem}`);
+    this.path = !isFolder && fs.existsSync(given) ? fs.realpathSync(given) : path.resolve(given);
+    const parent = path.dirname(this.path);
+    if (!fs.existsSync(parent)) throw refuse(`there is no folder ${parent}`);
+    this.#parent = fs.realpathSync(parent);
+    this.#real = path.join(this.#parent, path.basename(this.path));
+    this.#folder = isFolder ? new OutputFolder(this.#real, mode) : undefined;
     this.#mode = mode;
-    const problem = this.#problem();
-    if (problem !== undefined) throw new CommandError(EXIT.failed, `--to ${given}: ${problem}`);
+    this.#tag = `.synod-${hashOf(`${path.basename(this.#parent)}/${path.basename(this.path)}`)}.`;
+    const problem = this.#folder?.problem() ?? this.#problem();
+    if (problem !== undefined) throw refuse(problem);
   }
 
   #problem(): string | undefined {
-    const parent = path.dirname(this.path);
-    if (!fs.existsSync(parent)) return `there is no folder ${parent}`;
-    try {
-      fs.accessSync(parent, fs.constants.W_OK);
-    } catch {
-      return `this user must be able to create files in ${parent}, to replace it in one step`;
-    }
-    const stat = fs.lstatSync(this.path, { throwIfNoEntry: false });
-    if (stat === undefined || this.#version() !== undefined) return undefined;
-    if (!this.#isFolder) return stat.isFile() ? undefined : 'this is no plain file';
-    const isEmpty =
-      stat.isDirectory() &&
-      fs.readdirSync(this.path).length === 0 &&
-      stat.dev === fs.statSync(parent).dev;
-    return isEmpty
-      ? undefined
-      : 'render did not make this, and would replace all of it. Name a new path, such as one inside it';
+    if (!isWritable(this.#parent))
+      return `this user must be able to create files in ${this.#parent}, to replace it in one step${this.#folder ? '. Or name a folder inside it' : ''}`;
+    const isPlain = fs.lstatSync(this.#real, { throwIfNoEntry: false })?.isFile() ?? true;
+    return isPlain || this.#folder ? undefined : 'this is no plain file';
+  }
+
+  /** Refuses if another `render` has the path, and clears away what a killed one has left. */
+  async claim(): Promise<void> {
+    if (process.platform === 'linux') await this.#lock();
+    this.#tidy();
+  }
+
+  /** An abstract socket leaves no file, and ends with its process. */
+  async #lock(): Promise<void> {
+    const { dev, ino } = fs.statSync(this.#parent);
+    const name = `\0synod-render-${hashOf([dev, ino, this.#real].join())}`;
+    const server = createServer((socket) => socket.destroy()).unref();
+    await once(server.listen(name.padEnd(SOCKET_NAME_BYTES, '-')), 'listening').catch((error) => {
+      // A sandbox may forbid such sockets, and `render` works without one.
+      if (messageOf(error).includes('EADDRINUSE'))
+        throw new CommandError(EXIT.failed, `another render writes ${this.path}: stop that first`);
+    });
   }
 
   /** Whether the last change still lacks its reload. A file says so, which outlasts a crash. */
   get needsReload(): boolean {
-    return fs.existsSync(this.#hidden('reload'));
+    return this.#reloadMarks().length > 0;
   }
 
   set needsReload(isNeeded: boolean) {
-    if (!isNeeded) fs.rmSync(this.#hidden('reload'), { force: true });
-    else if (!this.needsReload) createFile({ path: this.#hidden('reload'), content: '' });
+    if (!isNeeded) for (const mark of this.#reloadMarks()) fs.rmSync(mark);
+    else if (!this.needsReload) {
+      const mark = path.join(this.#parent, `${this.#tag}reload`);
+      writeNew({ path: mark, content: '' });
+      syncFolder(path.dirname(movedUp(mark)));
+    }
   }
 
-  /** Returns whether it has changed. `approve` gets the path of the new version, and may throw. */
-  async replace(content: Content, approve: (draft: string) => Promise<void>): Promise<boolean> {
-    const old = this.#read();
-    const stat = fs.statSync(this.path, { throwIfNoEntry: false });
-    const hasMode =
-      this.#mode === undefined ||
-      stat === undefined ||
-      (stat.mode & PERMISSIONS) === (this.#isFolder ? folderMode(this.#mode) : this.#mode);
-    if (hasMode && isSame(old, content)) return false;
-    const [draft, before] = [this.#hidden(randomBytes(4).toString('hex')), this.#version()];
+  /** Returns whether it has changed. */
+  async replace(content: Content, steps: Steps = {}): Promise<boolean> {
+    const files = Buffer.isBuffer(content) ? new Map([['', content]]) : content;
+    const folder = this.#folder;
     try {
-      if (Buffer.isBuffer(content)) this.#writeFile(draft, content, stat);
-      else
-        this.#writeFolder(draft, content, hasMode && !Buffer.isBuffer(old) ? old : undefined, stat);
-      await approve(draft);
-      this.#publish(draft);
+      if ([...files.keys()].some((name) => `${name}/`.startsWith(`${CURRENT}/`)))
+        throw new Error(`render needs the name ${CURRENT} itself. Delete or rename that key`);
+      if (folder?.needsRepair) await this.#withDrafts(steps, (drafts) => folder.repair(drafts));
+      if (Buffer.isBuffer(content) ? this.#hasFile(content) : folder?.has(content)) return false;
+      if (steps.check !== undefined) await this.#check(files, steps.check);
+      await this.#withDrafts(steps, async (drafts) => {
+        const publish = Buffer.isBuffer(content)
+          ? this.#prepareFile(content, drafts)
+          : folder?.prepare(content, drafts);
+        if (steps.isReloaded) this.needsReload = true;
+        await publish?.();
+      });
+      return true;
     } catch (error) {
       if (error instanceof CommandError) throw error;
-      // The draft's name differs each time, and means nothing to the reader.
-      const cause = messageOf(error).replaceAll(draft, this.path);
-      throw new CommandError(EXIT.failed, `cannot write ${this.path}: ${cause}`);
-    } finally {
-      // The previous version stays for programs that are still reading it.
-      if (this.#version() !== before) this.#previous = before;
-      this.#removeAllBut(this.#version(), this.#previous);
+      // A draft's name differs each time, and means nothing to the reader.
+      const cause = messageOf(error).replaceAll(/(?<=\.synod-)[\da-f]+(?:\.new-\w+)?/g, '*');
+      throw new CommandError(EXIT.failed, `cannot write ${this.path}: ${cause.trim()}`);
     }
-    return true;
   }
 
-  #hidden(tag: string): string {
-    // The name keeps its ending, by which a checking program may tell the format.
-    return path.join(path.dirname(this.path), `.synod-${tag}-${path.basename(this.path)}`);
+  #hasFile(content: Buffer): boolean {
+    const stat = fs.statSync(this.#real, { throwIfNoEntry: false });
+    if (stat === undefined) return false;
+    const hasMode = this.#mode === undefined || (stat.mode & PERMISSIONS) === this.#mode;
+    return hasMode && fs.readFileSync(this.#real).equals(content);
   }
 
-  #isVersion(name: string): boolean {
-    const rest = name.replace(/^\.synod-/, '');
-    return (
-      rest !== name && VERSION.test(rest) && rest.replace(VERSION, '') === path.basename(this.path)
+  #prepareFile(content: Buffer, drafts: Drafts): () => Promise<void> {
+    const draft = path.join(drafts.work, 'draft');
+    const like = fs.statSync(this.#real, { throwIfNoEntry: false });
+    const mode = this.#mode ?? (like?.mode ?? OWNER_ONLY) & PERMISSIONS;
+    drafts.write([{ path: draft, content, old: like && this.#real, like, mode }]);
+    return async () => {
+      await fs.promises.rename(draft, this.#real);
+      syncFolder(this.#parent);
+    };
+  }
+
+  async #check(
+    files: ReadonlyMap<string, Buffer>,
+    check: (copy: string) => Promise<void>,
+  ): Promise<void> {
+    const trial = fs.mkdtempSync(this.#trialPrefix());
+    try {
+      const mode = this.#mode ?? fs.statSync(this.#real, { throwIfNoEntry: false })?.mode;
+      await check(writeTrial(trial, this.#real, files, mode ?? OWNER_ONLY));
+    } finally {
+      fs.rmSync(trial, { recursive: true, force: true });
+    }
+  }
+
+  /** A container with a read-only root can still write to /dev/shm. */
+  #trialPrefix(): string {
+    const temporary = [tmpdir(), '/dev/shm'].find(isWritable) ?? tmpdir();
+    return path.resolve(temporary, `.synod-${hashOf(this.#real)}.new-`);
+  }
+
+  /** The work folder is made beside the output, to inherit the group and the default ACL there. */
+  async #withDrafts({ note }: Steps, use: (drafts: Drafts) => unknown): Promise<void> {
+    const work = movedUp(fs.mkdtempSync(path.join(this.#parent, `${this.#tag}new-`)));
+    const drafts = new Drafts(work, this.#mode !== undefined);
+    try {
+      await use(drafts);
+      for (const text of drafts.notes) note?.(`${this.path}: ${text}`);
+    } finally {
+      fs.rmSync(work, { recursive: true, force: true });
+    }
+  }
+
+  #tidy(): void {
+    for (const prefix of [...this.#places(`${this.#tag}new-`), this.#trialPrefix()])
+      for (const entry of entriesOf(path.dirname(prefix)))
+        if (entry.startsWith(prefix) && isOwn(entry)) fs.rmSync(entry, { recursive: true });
+    // The reload marks and drafts of version 0.8.0 end in the output's name.
+    for (const entry of entriesOf(this.#parent)) {
+      const [, kind, of] = /^\.synod-(reload|[\da-f]{8})-(.*)$/s.exec(path.basename(entry)) ?? [];
+      if (of !== path.basename(this.path) || fs.lstatSync(entry).isDirectory()) continue;
+      if (kind === 'reload') this.needsReload = true;
+      fs.rmSync(entry);
+    }
+  }
+
+  #reloadMarks(): string[] {
+    // In a shared folder such as /tmp, anybody could have made one.
+    return this.#places(`${this.#tag}reload`).filter(
+      (mark) =>
+        fs.existsSync(mark) &&
+        (isOwn(mark) || (fs.statSync(path.dirname(mark)).mode & STICKY) === 0),
     );
   }
 
-  /** The name of the folder that the link leads to. */
-  #version(): string | undefined {
-    const isLink =
-      this.#isFolder &&
-      fs.lstatSync(this.path, { throwIfNoEntry: false })?.isSymbolicLink() === true;
-    const target = isLink ? fs.readlinkSync(this.path) : '';
-    return this.#isVersion(target) ? target : undefined;
-  }
-
-  #read(): Content | undefined {
-    if (!fs.existsSync(this.path)) return undefined;
-    if (!this.#isFolder) return fs.readFileSync(this.path);
-    return this.#version() === undefined ? undefined : readFolder(this.path, () => false);
-  }
-
-  #writeFile(file: string, content: Buffer, like: fs.Stats | undefined): void {
-    writeNew({ path: file, content }, () => this.#permit(file, like, (mode) => mode));
-  }
-
-  /** Files that have not changed are linked, which needs no sync of their own. */
-  #writeFolder(
-    draft: string,
-    files: ReadonlyMap<string, Buffer>,
-    old: ReadonlyMap<string, Buffer> | undefined,
-    like: fs.Stats | undefined,
-  ): void {
-    const folders = new Set([draft]);
-    fs.mkdirSync(draft, folderMode(OWNER_ONLY));
-    for (const [name, content] of files) {
-      const file = path.join(draft, name);
-      for (let above = path.dirname(file); !folders.has(above); above = path.dirname(above)) {
-        folders.add(above);
-        fs.mkdirSync(above, { recursive: true });
-      }
-      if (old?.get(name)?.equals(content) === true) fs.linkSync(path.join(this.path, name), file);
-      else
-        writeNew({ path: file, content }, () =>
-          this.#permit(file, like, (mode) => (this.#mode === undefined ? mode & ~0o111 : mode)),
-        );
-    }
-    for (const folder of [...folders].toReversed()) {
-      this.#permit(folder, like, folderMode);
-      syncFolder(folder);
-    }
-  }
-
-  /** Keeps the owner and the permissions of the old version, as far as this user may. */
-  #permit(file: string, like: fs.Stats | undefined, adapt: (mode: number) => number): void {
-    const isOurs = like !== undefined && (!this.#isFolder || this.#version() !== undefined);
-    let mode = this.#mode ?? (isOurs ? like.mode & PERMISSIONS : OWNER_ONLY);
-    try {
-      if (like !== undefined)
-        fs.chownSync(file, process.getuid?.() === 0 ? like.uid : -1, like.gid);
-    } catch {
-      // The rights of the old group must not go to another.
-      if (this.#mode === undefined) mode &= ~GROUP;
-    }
-    fs.chmodSync(file, adapt(mode));
-  }
-
-  #publish(draft: string): void {
-    if (this.#isFolder) {
-      const link = this.#hidden(randomBytes(4).toString('hex'));
-      fs.symlinkSync(path.basename(draft), link);
-      syncFolder(path.dirname(this.path));
-      if (fs.lstatSync(this.path, { throwIfNoEntry: false })?.isDirectory() === true)
-        fs.rmdirSync(this.path);
-      fs.renameSync(link, this.path);
-    } else {
-      fs.renameSync(draft, this.path);
-    }
-    syncFolder(path.dirname(this.path));
-  }
-
-  /** Also removes what a killed `render` has left. */
-  #removeAllBut(...kept: readonly (string | undefined)[]): void {
-    const parent = path.dirname(this.path);
-    for (const name of fs.readdirSync(parent))
-      if (this.#isVersion(name) && !kept.includes(name))
-        fs.rmSync(path.join(parent, name), { recursive: true, force: true });
+  #places(name: string): string[] {
+    return [...new Set([this.#parent, path.dirname(this.#parent)])].map((place) =>
+      path.join(place, name),
+    );
   }
 }
 
-/** Whoever may read the files may enter their folder, and the owner may change it. */
-function folderMode(mode: number): number {
-  return mode | ((mode & READ) >> 2) | 0o700;
+function isOwn(entry: string): boolean {
+  return fs.lstatSync(entry).uid === process.getuid?.();
 }
 
-function isSame(old: Content | undefined, next: Content): boolean {
-  if (Buffer.isBuffer(next)) return Buffer.isBuffer(old) && old.equals(next);
-  if (old === undefined || Buffer.isBuffer(old) || old.size !== next.size) return false;
-  return [...next].every(([name, bytes]) => old.get(name)?.equals(bytes) === true);
+/** Moves it out of reach of a pattern such as `conf.d/*`, unless a mount or a right forbids that. */
+function movedUp(entry: string): string {
+  const above = path.join(entry, '../..', path.basename(entry));
+  try {
+    fs.renameSync(entry, above);
+    return above;
+  } catch {
+    return entry;
+  }
+}
+
+function isWritable(folder: string): boolean {
+  try {
+    fs.accessSync(folder, fs.constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function hashOf(text: string): string {
+  return createHash('sha256').update(text).digest('hex').slice(0, 16);
 }

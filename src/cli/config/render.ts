@@ -82,13 +82,15 @@ export async function render({
     return;
   }
   const output = new OutputPath(to, isFolder, modeOf(options.mode));
+  await output.claim();
   const run = (what: string, command: string, file: string) =>
     runCommand({ what, command, file, timeoutMs });
   const write = async (): Promise<void> => {
     const { content, revision } = await rendered();
-    const hasChanged = await output.replace(content, async (draft) => {
-      if (check !== undefined) await run('check', check, draft);
-      if (reload !== undefined) output.needsReload = true;
+    const hasChanged = await output.replace(content, {
+      check: check === undefined ? undefined : (copy) => run('check', check, copy),
+      isReloaded: reload !== undefined,
+      note: (text) => session.out.note(text),
     });
     if (hasChanged || !follow)
       session.out.fields(hasChanged ? 'wrote' : 'unchanged', to, `revision ${revision}`);
