@@ -1,6 +1,11 @@
 /** The rows of input-growth.ts. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { folderSource } from '../../src/cli/config/folder-source.ts';
 import type { SettingsFormat } from '../../src/cli/config/formats.ts';
 import { fileEntries } from '../../src/cli/config/settings-file.ts';
+import { Output } from '../../src/cli/output.ts';
 
 export interface Input {
   /** What there are `usual` of. */
@@ -26,6 +31,7 @@ export const INPUTS: readonly Input[] = [
     (count) => BASE + each(count, (at) => `s${at}:\n  <<: *base\n  port: ${at}\n`),
   ),
   file('variables in .env', 'env', (count) => each(count, (at) => `V${at}="a ${at}" # why\n`)),
+  { what: 'YAML files in a folder, with --expand', usual: 200, prepare: tree },
 ];
 
 function file(what: string, format: SettingsFormat, textOf: (count: number) => string): Input {
@@ -34,6 +40,18 @@ function file(what: string, format: SettingsFormat, textOf: (count: number) => s
     return () => fileEntries(what, format, bytes);
   };
   return { what, usual: 1_000, prepare };
+}
+
+function tree(count: number): () => unknown {
+  const folder = mkdtempSync(path.join(tmpdir(), 'synod-bench-'));
+  process.once('exit', () => rmSync(folder, { recursive: true }));
+  for (let at = 0; at < count; at += 1) {
+    const environment = path.join(folder, `e${at % 10}`);
+    mkdirSync(environment, { recursive: true });
+    writeFileSync(path.join(environment, `s${at}.yaml`), `${BASE}web:\n  <<: *base\n`);
+  }
+  const out = new Output(process.stdout, process.stderr, {});
+  return () => folderSource(folder, 'app/', { expand: true }, out);
 }
 
 function each(count: number, textOf: (at: number) => string): string {

@@ -25,6 +25,7 @@ const UNUSED_BUILDS = [
   /^diff\/dist\//,
   /^yaml\/browser\//,
   /^liquidjs\/dist\/(?!liquid\.node\.js$)/,
+  /^ignore\/legacy\.js$/,
   /^re2js\/build\/(?!index\.js$)/,
   /^classic-level\/build\//,
 ];

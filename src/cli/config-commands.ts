@@ -33,6 +33,7 @@ export function addConfigCommands(program: StrictCommand): void {
       examples: [
         ['apply app.yaml --prefix app/', ''],
         ['apply config --prefix app/ --prune', 'also delete the keys that have no file'],
+        ['apply . --prefix app/ --expand --exclude "*.md"', 'a repository of settings'],
       ],
     },
     '<source>',
@@ -99,6 +100,9 @@ function withSource(command: StrictCommand): StrictCommand {
   withoutCurl(command).option('--prefix <prefix>', 'where the keys are, such as app/');
   return withAll(command, 'the whole cluster, in place of a prefix')
     .option('--prune', 'delete the keys of the prefix that the source lacks')
+    .option('--expand', 'in a folder, turn JSON, YAML and .env files into a key for each setting')
+    .addOption(list('--verbatim <pattern>', 'files that --expand stores as one value each'))
+    .addOption(list('--exclude <pattern>', 'files to leave out, as in .gitignore; can be repeated'))
     .option('--upper', 'in a .env file, PORT may change the key "port", as in "render --upper"')
     .addOption(formatOption('of the file (default: by its name)', 'env', 'json', 'yaml', 'export'));
 }

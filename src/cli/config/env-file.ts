@@ -1,6 +1,6 @@
 /** Reads `.env` files. Nothing is expanded. */
 import { type Entry, newlinesIn, refusedAt } from './entry.ts';
-import { Tally } from './file-limits.ts';
+import { type FolderTotals, Tally } from './file-limits.ts';
 
 const BLANK = /\s+|#[^\n]*/y;
 const NAME = /(?:export[ \t]+)?([\w.-]+)[ \t]*=/y;
@@ -10,7 +10,7 @@ const BARE = /[^\n]*/y;
 const END = /[ \t\r]*(?:#[^\n]*)?(?=\n|$)/y;
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', '\n': '' };
 
-export function* envEntries(file: string): Iterable<Entry> {
+export function* envEntries(file: string, totals?: FolderTotals): Iterable<Entry> {
   // If only some lines end with CRLF, those inside quotes belong to their values.
   const text = /(?<!\r)\n/.test(file) ? file : file.replaceAll('\r\n', '\n');
   let [at, line] = [0, 1];
@@ -36,7 +36,7 @@ export function* envEntries(file: string): Iterable<Entry> {
     skip(inside.length + 1);
     return inside.replaceAll(/\\([nrt\n"$\\`])/g, (_, next: string) => ESCAPES[next] ?? next);
   };
-  const tally = new Tally();
+  const tally = new Tally(false, totals?.entries);
   while (at < text.length) {
     if (take(BLANK) !== undefined) continue;
     const from = line;

@@ -1,5 +1,6 @@
-/** The limits of one JSON, YAML or `.env` file. */
-import { refusedAt } from './entry.ts';
+/** The limits of one JSON, YAML or `.env` file, and of a folder of them. */
+import { CommandError, EXIT } from '../../process/exit-status.ts';
+import { fileName, refusedAt } from './entry.ts';
 import type { SettingsFormat } from './formats.ts';
 
 export const MIB = 1024 * 1024;
@@ -9,6 +10,7 @@ export const MAX_FILE_BYTES: Readonly<Record<SettingsFormat, number>> = {
   yaml: 8 * MIB,
 };
 export const SPLIT = 'split it into several files';
+export const IN_PARTS = 'apply its subfolders one by one, or use --exclude';
 
 const MAX_DEPTH = 500;
 const MAX_VALUES = 500_000;
@@ -19,25 +21,50 @@ export function checkDepth(depth: number, line: number): void {
     throw refusedAt(line, `this is nested more than ${MAX_DEPTH} levels deep`, 'flatten it');
 }
 
+interface Counts {
+  values: number;
+  bytes: number;
+}
+
 /** Counts what a file stands for. A few aliases, or a long name above many keys, can be gigabytes. */
 export class Tally {
   readonly #cause: string;
-  #values = 0;
-  #bytes = 0;
+  readonly #hint: string;
+  readonly #counts: Counts;
 
-  constructor(hasAliases = false) {
-    this.#cause = hasAliases ? 'with its aliases written out, the file' : 'the file';
+  constructor(hasAliases = false, ofFolder?: Counts) {
+    const whole = ofFolder === undefined ? 'the file' : 'the folder';
+    this.#cause = hasAliases ? `with its aliases written out, ${whole}` : whole;
+    this.#hint = ofFolder === undefined ? SPLIT : IN_PARTS;
+    this.#counts = ofFolder ?? { values: 0, bytes: 0 };
   }
 
   /** Adds one value. */
   add(line: number, bytes = 0): void {
-    if ((this.#values += 1) > MAX_VALUES)
+    if ((this.#counts.values += 1) > MAX_VALUES)
       this.#refuse(line, `${MAX_VALUES.toLocaleString('en')} values`);
-    if ((this.#bytes += bytes) > MAX_TOTAL_BYTES)
+    if ((this.#counts.bytes += bytes) > MAX_TOTAL_BYTES)
       this.#refuse(line, `${MAX_TOTAL_BYTES / MIB} MiB of keys and values`);
   }
 
   #refuse(line: number, limit: string): never {
-    throw refusedAt(line, `${this.#cause} has more than ${limit}`, SPLIT);
+    throw refusedAt(line, `${this.#cause} has more than ${limit}`, this.#hint);
+  }
+}
+
+/** What the files of one folder have used together. The limits of a file hold for their sum too. */
+export class FolderTotals {
+  readonly entries: Counts = { values: 0, bytes: 0 };
+  readonly merged: Counts = { values: 0, bytes: 0 };
+  tokens = 0;
+
+  /** For what is no part of a file's entries: its path in each key, or a file that is one value. */
+  addBytes(file: string, bytes: number): void {
+    if ((this.entries.bytes += bytes) <= MAX_TOTAL_BYTES) return;
+    throw new CommandError(
+      EXIT.failed,
+      `with ${fileName(file)}, the folder has more than ${MAX_TOTAL_BYTES / MIB} MiB of keys and values`,
+      [IN_PARTS],
+    );
   }
 }

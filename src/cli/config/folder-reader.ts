@@ -1,19 +1,31 @@
 /** Reads the files in and below a folder. */
-import { readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
 
-/** Returns the files by their paths in the folder, with `/`. Links must stay inside it. */
-export function readFolder(
-  folder: string,
-  isSkipped: (name: string) => boolean,
-): Map<string, Buffer> {
+export interface FolderFile {
+  /** Its path in the folder, with `/`. */
+  readonly name: string;
+  readonly real: string;
+  readonly bytes: number;
+}
+
+type Skip = (name: string, isFolder: boolean) => boolean;
+
+/** Returns the contents of the files by their names. */
+export function readFolder(folder: string, isSkipped: Skip): Map<string, Buffer> {
+  const files = Array.from(walkFolder(folder, isSkipped));
+  return new Map(files.map(({ name, real }) => [name, readFileSync(real)]));
+}
+
+/** Links must stay inside the folder. */
+export function walkFolder(folder: string, isSkipped: Skip): Iterable<FolderFile> {
   const root = realpathSync(folder);
-  const files = new Map<string, Buffer>();
-  const read = (place: string, base: string, above: readonly string[]): void => {
+  function* walk(place: string, base: string, above: readonly string[]): Iterable<FolderFile> {
     for (const entry of readdirSync(place, { withFileTypes: true })) {
       const [name, file] = [base + entry.name, path.join(place, entry.name)];
-      if (isSkipped(name)) continue;
+      if (isSkipped(name, entry.isSymbolicLink() ? existsSync(`${file}/.`) : entry.isDirectory()))
+        continue;
       const refuse = (problem: string) =>
         new CommandError(EXIT.failed, `${path.join(folder, name)} ${problem}`);
       const stat = statSync(file, { throwIfNoEntry: false });
@@ -32,11 +44,10 @@ export function readFolder(
       )
         throw refuse('is a link that leads out of the folder, or into .git: replace it by a copy');
       if (above.includes(real)) throw refuse('is a link to a folder that contains it');
-      if (stat.isDirectory()) read(real, `${name}/`, [...above, real]);
-      else if (stat.isFile()) files.set(name, readFileSync(real));
+      if (stat.isDirectory()) yield* walk(real, `${name}/`, [...above, real]);
+      else if (stat.isFile()) yield { name, real, bytes: stat.size };
       else throw refuse('is neither a file nor a folder');
     }
-  };
-  read(root, '', [root]);
-  return files;
+  }
+  return walk(root, '', [root]);
 }

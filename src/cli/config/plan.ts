@@ -10,10 +10,10 @@ import { shownKey } from '../keys/key-argument.ts';
 import { refuseBeside } from '../option-pairs.ts';
 import { amount } from '../progress.ts';
 import type { Session } from '../session.ts';
-import { isLeftover } from './names.ts';
 import { readPrefixes } from './prefixes.ts';
-import { readSource, type SourceOptions, type Wanted } from './source.ts';
+import { readSource, type SourceOptions } from './source.ts';
 import { withStoredNames } from './stored-names.ts';
+import type { Wanted } from './wanted.ts';
 
 export interface PlanOptions extends SourceOptions {
   readonly all?: boolean;
@@ -71,6 +71,7 @@ export async function makePlan({
   const others = new Map(items.map((item) => [idOf(item.keyBytes), item]));
   const changes: Change[] = [];
   const leased: Uint8Array[] = [];
+  const excluded: Uint8Array[] = [];
   const conflicts: Change[] = [];
   let unchanged = 0;
   // A key that was right at that revision may have been given a TTL since.
@@ -97,12 +98,16 @@ export async function makePlan({
   for (const before of prune ? others.values() : []) {
     const key = Buffer.from(before.keyBytes);
     if (before.ttlMs !== undefined) leased.push(key);
-    // A folder cannot say whether it wants a key with a name that it skips.
-    else if (source.format !== 'folder' || !isLeftover(before.key.slice(source.prefix.length)))
-      changes.push({ action: 'remove', key, before });
+    else {
+      const reason = source.spares?.(before.key.slice(source.prefix.length));
+      if (reason === undefined) changes.push({ action: 'remove', key, before });
+      else if (reason === 'excluded') excluded.push(key);
+    }
   }
-  for (const name of firstFew(leased.map(shownName)))
-    session.out.note(`left alone, because it has a lease or a TTL: ${name}`);
+  for (const key of firstFew(excluded.map(shownName)))
+    session.out.note(`not pruned, because of --exclude: ${key}`);
+  for (const key of firstFew(leased.map(shownName)))
+    session.out.note(`left alone, because it has a lease or a TTL: ${key}`);
   const count = (action: Change['action']): number =>
     changes.filter((one) => one.action === action).length;
   return {

@@ -4,7 +4,7 @@ import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { messageOf } from '../../runtime/errors.ts';
 import { type Entry, fileName, inFile, refusedAt, refuseRepeated } from './entry.ts';
 import { envEntries } from './env-file.ts';
-import { MAX_FILE_BYTES, MIB, SPLIT } from './file-limits.ts';
+import { type FolderTotals, MAX_FILE_BYTES, MIB, SPLIT } from './file-limits.ts';
 import type { SettingsFormat } from './formats.ts';
 
 /** Exports are often saved as `.json`. Consul's is a list, and Synod's has an object in each line. */
@@ -24,6 +24,7 @@ export async function fileEntries(
   format: SettingsFormat,
   bytes: Uint8Array,
   isStated = false,
+  totals?: FolderTotals,
 ): Promise<readonly Entry[]> {
   checkFileSize(name, format, bytes.length);
   const text = textIn(name, bytes);
@@ -31,7 +32,7 @@ export async function fileEntries(
   if (mayBeExport && EXPORT_START.test(text)) throw likeExport(name);
   try {
     const seen = new Map<string, number>();
-    const entries = Array.from(await entriesIn(format, text), (entry) => {
+    const entries = Array.from(await entriesIn(format, text, totals), (entry) => {
       refuseRepeated(seen, entry.name, entry.line);
       if (/\p{Surrogate}/u.test(entry.name + entry.text))
         throw refusedAt(entry.line, 'this is half of a surrogate pair, and no Unicode text');
@@ -71,8 +72,12 @@ function textIn(name: string, bytes: Uint8Array): string {
   }
 }
 
-async function entriesIn(format: SettingsFormat, text: string): Promise<Iterable<Entry>> {
-  if (format === 'env') return envEntries(text);
+async function entriesIn(
+  format: SettingsFormat,
+  text: string,
+  totals?: FolderTotals,
+): Promise<Iterable<Entry>> {
+  if (format === 'env') return envEntries(text, totals);
   const { jsonEntries, yamlEntries } = await import('./tree-reader.ts');
-  return format === 'json' ? jsonEntries(text) : yamlEntries(text);
+  return format === 'json' ? jsonEntries(text, totals) : yamlEntries(text, totals);
 }

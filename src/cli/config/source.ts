@@ -1,40 +1,19 @@
 /** Reads the source of `synod diff` and `synod apply`: the keys that there should be. */
 import { createReadStream, existsSync, statSync } from 'node:fs';
-import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { UsageError } from '../../process/exit-status.ts';
 import { printable } from '../../process/terminal-text.ts';
 import { ImportFile } from '../keys/import-file.ts';
 import type { Output } from '../output.ts';
-import { type Entry, inFile, refusedAt } from './entry.ts';
-import { readFolder } from './folder-reader.ts';
+import { fileName, inFile, refusedAt } from './entry.ts';
+import { type FolderOptions, folderSource } from './folder-source.ts';
 import { type FileFormat, formatOfName, type SettingsFormat } from './formats.ts';
-import { isLeftover } from './names.ts';
 import { checkPrefix } from './prefixes.ts';
 import { checkFileSize, fileEntries } from './settings-file.ts';
+import { type Source, type Wanted, wantedOf } from './wanted.ts';
 
-export interface SourceOptions {
+export interface SourceOptions extends FolderOptions {
   readonly prefix?: string;
   readonly format?: FileFormat;
-}
-
-export interface Wanted {
-  readonly key: Buffer;
-  readonly value: Buffer;
-  /** In a JSON, YAML or `.env` file: see `Entry`. */
-  readonly isLiteral?: boolean;
-  /** In a `.env` file: the part of the key before the variable's name. */
-  readonly envPrefix?: string | undefined;
-  readonly contentType?: string | undefined;
-  /** In an export: the key had a lease or a TTL. */
-  readonly expires?: boolean;
-  /** Where it is in a file. */
-  readonly line?: number;
-}
-
-export interface Source {
-  readonly format: FileFormat | 'folder';
-  readonly prefix: string;
-  readonly keys: readonly Wanted[];
 }
 
 export async function readSource(
@@ -43,7 +22,17 @@ export async function readSource(
   out: Output,
 ): Promise<Source> {
   if (name !== '-' && !existsSync(name)) throw new UsageError(`there is no file or folder ${name}`);
-  if (name !== '-' && statSync(name).isDirectory()) return inFolder(name, options, out);
+  if (options.expand !== true && (options.verbatim ?? []).length > 0)
+    throw new UsageError('--verbatim needs --expand: without it, every file is one value');
+  if (name !== '-' && statSync(name).isDirectory()) {
+    if (options.format !== undefined)
+      throw new UsageError(`--format is for a file, but ${name} is a folder`);
+    return folderSource(name, prefixOf(options), options, out);
+  }
+  if (options.expand === true || (options.exclude ?? []).length > 0)
+    throw new UsageError(
+      `--expand and --exclude are for a folder, but ${fileName(name)} is not one`,
+    );
   const named = options.format ?? formatOfName(name);
   if (named === undefined)
     throw new UsageError(
@@ -57,7 +46,7 @@ export async function readSource(
   const bytes = await limited(input, name, named);
   const entries = await fileEntries(name, named, bytes, options.format !== undefined);
   const prefix = prefixOf(options);
-  return { format: named, prefix, keys: entries.map((entry) => wantedOf(prefix, named, entry)) };
+  return { prefix, keys: entries.map((entry) => wantedOf(prefix, named, entry)) };
 }
 
 /** A pipe has no size to ask for, so this counts while it reads. */
@@ -75,38 +64,11 @@ async function limited(
   return Buffer.concat(chunks);
 }
 
-function wantedOf(
-  prefix: string,
-  format: SettingsFormat,
-  { isLiteral, line, name, text }: Entry,
-): Wanted {
-  const envPrefix = format === 'env' ? prefix : undefined;
-  return { key: Buffer.from(prefix + name), value: Buffer.from(text), isLiteral, envPrefix, line };
-}
-
 function prefixOf({ prefix }: SourceOptions): string {
   if (prefix === undefined)
     throw new UsageError('say where the keys belong, as in:  --prefix app/');
   checkPrefix(prefix);
   return prefix;
-}
-
-function inFolder(folder: string, options: SourceOptions, out: Output): Source {
-  if (options.format !== undefined)
-    throw new UsageError(`--format is for a file, but ${folder} is a folder`);
-  const prefix = prefixOf(options);
-  const files = readFolder(folder, (name) => {
-    if (isLeftover(name) && !/(?:^|\/)\.git/.test(name)) out.note(`skipped: ${printable(name)}`);
-    return isLeftover(name);
-  });
-  const keys = Array.from(files, ([name, value]) => {
-    if (getBOMEncoding(value) !== null)
-      out.note(
-        `Warning: ${printable(name)} begins with a byte order mark, which becomes part of its value. If that is not meant, save it as UTF-8 without one.`,
-      );
-    return { key: Buffer.from(prefix + name), value };
-  });
-  return { format: 'folder', prefix, keys };
 }
 
 /** An export has whole keys, so the prefix is only checked. */
@@ -142,7 +104,7 @@ async function inExport(
     });
   }
   for (const note of file.notes) if (!note.startsWith('--leased')) out.note(`Warning: ${note}.`);
-  return { format: 'export', prefix: given ?? commonFolder(keys), keys };
+  return { prefix: given ?? commonFolder(keys), keys };
 }
 
 function commonFolder(keys: readonly Wanted[]): string {

@@ -4,7 +4,7 @@ import { CommandError, EXIT } from '../../process/exit-status.ts';
 import { printable } from '../../process/terminal-text.ts';
 import type { Output } from '../output.ts';
 import { variableOf } from './names.ts';
-import type { Wanted } from './source.ts';
+import type { Wanted } from './wanted.ts';
 
 /**
  * `PORT` is the key `port` only for a program that gets its variables with `--upper`. For any other, a

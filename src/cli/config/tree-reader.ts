@@ -3,19 +3,19 @@
  * the file, and a list is one value, in JSON without spaces.
  */
 import { type Entry, refusedAt } from './entry.ts';
-import { checkDepth, Tally } from './file-limits.ts';
+import { checkDepth, type FolderTotals, Tally } from './file-limits.ts';
 import { jsonTree } from './json-tree.ts';
 import type { Fields, List, Value } from './tree.ts';
 import { literalJson } from './yaml-literal.ts';
 import { yamlTree } from './yaml-tree.ts';
 
-export function jsonEntries(text: string): readonly Entry[] {
-  return entriesOf(jsonTree(text), new Tally());
+export function jsonEntries(text: string, totals?: FolderTotals): readonly Entry[] {
+  return entriesOf(jsonTree(text), new Tally(false, totals?.entries));
 }
 
-export function yamlEntries(text: string): readonly Entry[] {
-  const { hasAliases, root } = yamlTree(text);
-  return entriesOf(root, new Tally(hasAliases));
+export function yamlEntries(text: string, totals?: FolderTotals): readonly Entry[] {
+  const { hasAliases, root } = yamlTree(text, totals);
+  return entriesOf(root, new Tally(hasAliases, totals?.entries));
 }
 
 function entriesOf(root: Value | undefined, tally: Tally): readonly Entry[] {

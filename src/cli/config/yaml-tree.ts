@@ -15,7 +15,7 @@ import {
 } from 'yaml';
 import { printable } from '../../process/terminal-text.ts';
 import { newlinesIn, refusedAt, refuseRepeated } from './entry.ts';
-import { checkDepth, SPLIT, Tally } from './file-limits.ts';
+import { checkDepth, type FolderTotals, IN_PARTS, SPLIT, Tally } from './file-limits.ts';
 import { type Field, malformed, type Text, type Value } from './tree.ts';
 import { BARE_EXPONENT, literalType } from './yaml-literal.ts';
 
@@ -25,11 +25,14 @@ const OPTIONS = { schema: 'failsafe', resolveKnownTags: false, uniqueKeys: false
 /** The parser takes about 200 bytes of memory for each. */
 const MAX_TOKENS = 1_000_000;
 
-export function yamlTree(text: string): { readonly root?: Value; readonly hasAliases: boolean } {
-  checkTokens(text);
+export function yamlTree(
+  text: string,
+  totals?: FolderTotals,
+): { readonly root?: Value; readonly hasAliases: boolean } {
+  checkTokens(text, totals);
   const lines = new LineCounter();
   const lineAt = (offset: number): number => lines.linePos(offset).line;
-  const resolver = new Resolver(lineAt);
+  const resolver = new Resolver(lineAt, new Tally(true, totals?.merged));
   let root: Value | undefined;
   for (const document of new Composer(OPTIONS).compose(parse(text, lines), true)) {
     // Tags are judged below.
@@ -54,15 +57,16 @@ function isEmpty(value: Value): boolean {
 }
 
 /** Counting is much cheaper than parsing. A block of text is one token, so its lines count too. */
-function checkTokens(text: string): void {
-  let [tokens, line] = [0, 1];
+function checkTokens(text: string, totals: FolderTotals | undefined): void {
+  const counts = totals ?? { tokens: 0 };
+  let line = 1;
   for (const token of new Lexer().lex(text)) {
     const newlines = newlinesIn(token);
-    if ((tokens += newlines || 1) > MAX_TOKENS)
+    if ((counts.tokens += newlines || 1) > MAX_TOKENS)
       throw refusedAt(
         line,
-        `the file has more than ${MAX_TOKENS.toLocaleString('en')} YAML tokens`,
-        `${SPLIT}, or use JSON`,
+        `the ${totals ? 'folder' : 'file'} has more than ${MAX_TOKENS.toLocaleString('en')} YAML tokens`,
+        `${totals ? IN_PARTS : SPLIT}, or use JSON`,
       );
     line += newlines;
   }
@@ -90,9 +94,10 @@ class Resolver {
   readonly #lineAt: (offset: number) => number;
   /** `open` until the end of its value. */
   readonly #anchors = new Map<string, Value | 'open'>();
-  readonly #merged = new Tally(true);
+  readonly #merged: Tally;
 
-  constructor(lineAt: (offset: number) => number) {
+  constructor(lineAt: (offset: number) => number, merged: Tally) {
+    this.#merged = merged;
     this.#lineAt = lineAt;
   }
 

@@ -1,0 +1,171 @@
+/** Turns a folder into keys: one for each file or, with `--expand`, for each setting in a file. */
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
+import { CommandError, EXIT } from '../../process/exit-status.ts';
+import { printable } from '../../process/terminal-text.ts';
+import type { Output } from '../output.ts';
+import { Exclusions, matcherOf } from './exclusions.ts';
+import { FolderTotals, MAX_FILE_BYTES, MIB } from './file-limits.ts';
+import { type FolderFile, walkFolder } from './folder-reader.ts';
+import { baseOf, foldersAbove, formatOfName, type SettingsFormat } from './formats.ts';
+import { isLeftover } from './names.ts';
+import { fileEntries } from './settings-file.ts';
+import { type Source, type Wanted, wantedOf } from './wanted.ts';
+
+export interface FolderOptions {
+  readonly expand?: boolean;
+  readonly exclude?: readonly string[];
+  readonly verbatim?: readonly string[];
+}
+
+interface SourceFile extends FolderFile {
+  /** Its path for the user. */
+  readonly shown: string;
+  /** Absent if the file is one value. */
+  readonly format: SettingsFormat | undefined;
+}
+
+interface Place {
+  readonly file: SourceFile;
+  readonly line: number | undefined;
+}
+
+/** The highest `limits.valueBytes`. */
+const MAX_VALUE_BYTES = 4 * MIB;
+const MAX_EXPANDED_PATHS = 20_000;
+const LEAVE_OUT = 'leave it out:  --exclude PATTERN';
+
+export async function folderSource(
+  folder: string,
+  prefix: string,
+  { exclude = [], expand = false, verbatim = [] }: FolderOptions,
+  out: Output,
+): Promise<Source> {
+  const exclusions = new Exclusions(exclude, expand);
+  const files = listFiles(folder, exclusions, { expand, verbatim }, out);
+  for (const pattern of exclusions.unused())
+    out.note(`Warning: --exclude ${printable(pattern)} matches nothing in ${printable(folder)}.`);
+  const totals = new FolderTotals();
+  const places = new Map<string, Place>();
+  const emptied = new Map<string, string>();
+  const keys: Wanted[] = [];
+  for (const file of files) {
+    const own = await keysOf(file, prefix, expand ? totals : undefined, out);
+    if (own.length === 0) {
+      emptied.set(baseOf(file.name), file.shown);
+      out.note(`Warning: ${printable(file.shown)} has no keys.`);
+    }
+    for (const wanted of own) {
+      const [key, place] = [wanted.key.toString(), { file, line: wanted.line }];
+      const first = places.get(key);
+      if (first !== undefined)
+        throw collision(`"${printable(key)}" is in two places`, first, place);
+      places.set(key, place);
+      keys.push(wanted);
+    }
+  }
+  if (expand) refuseNested(places);
+  const spares = (name: string): 'excluded' | 'skipped' | undefined => {
+    if (isLeftover(name)) return 'skipped';
+    if (exclusions.mayOwn(name)) return 'excluded';
+    const file = ['', ...foldersAbove(name)].map((base) => emptied.get(base)).find(Boolean);
+    if (file === undefined) return undefined;
+    throw new CommandError(
+      EXIT.failed,
+      `${printable(file)} has no keys, so --prune would delete all of them: nothing was changed`,
+      ['if that is meant, delete the file', `or ${LEAVE_OUT}`],
+    );
+  };
+  return { prefix, keys, spares };
+}
+
+/** Checks the sizes before any file is read. */
+function listFiles(
+  folder: string,
+  exclusions: Exclusions,
+  { expand, verbatim }: Required<Omit<FolderOptions, 'exclude'>>,
+  out: Output,
+): readonly SourceFile[] {
+  const files: SourceFile[] = [];
+  const whole = matcherOf(verbatim);
+  const tooMuch = (name: string, problem: string): CommandError =>
+    new CommandError(EXIT.failed, `${printable(path.join(folder, name))} ${problem}`, [LEAVE_OUT]);
+  let [paths, share] = [0, 0];
+  const isSkipped = (name: string, isFolder: boolean): boolean => {
+    if (!exclusions.admits(name, isFolder)) return true;
+    if (isLeftover(name) && !/(?:^|\/)\.git/.test(name)) out.note(`skipped: ${printable(name)}`);
+    if (expand && (paths += 1) > MAX_EXPANDED_PATHS)
+      throw tooMuch(
+        name,
+        `is beyond the ${MAX_EXPANDED_PATHS.toLocaleString('en')} files and folders that --expand reads`,
+      );
+    return isLeftover(name);
+  };
+  for (const { bytes, name, real } of walkFolder(folder, isSkipped)) {
+    const named = expand && !whole.ignores(name) ? formatOfName(name) : undefined;
+    const format = named === 'export' ? undefined : named;
+    if (format === undefined && bytes > MAX_VALUE_BYTES)
+      throw tooMuch(name, `has more than ${MAX_VALUE_BYTES / MIB} MiB, which no value can have`);
+    if (format !== undefined && (share += bytes / MAX_FILE_BYTES[format]) > 1) {
+      const most = `${MAX_FILE_BYTES[format] / MIB} MiB`;
+      throw tooMuch(
+        name,
+        `and the files before it are beyond the limit, which is ${most} for its format`,
+      );
+    }
+    files.push({ bytes, name, real, format, shown: path.join(folder, name) });
+  }
+  return files;
+}
+
+async function keysOf(
+  { format, name, real, shown }: SourceFile,
+  prefix: string,
+  totals: FolderTotals | undefined,
+  out: Output,
+): Promise<readonly Wanted[]> {
+  const bytes = readFileSync(real);
+  if (format === undefined) {
+    totals?.addBytes(shown, bytes.length);
+    if (getBOMEncoding(bytes) !== null)
+      out.note(
+        `Warning: ${printable(name)} begins with a byte order mark, which becomes part of its value. If that is not meant, save it as UTF-8 without one.`,
+      );
+    return [{ key: Buffer.from(prefix + name), value: bytes }];
+  }
+  const base = prefix + baseOf(name);
+  const entries = await fileEntries(shown, format, bytes, false, totals).catch((error: unknown) => {
+    if (!(error instanceof CommandError)) throw error;
+    throw new CommandError(error.status, error.message, [
+      ...error.hints,
+      'to store this file as one value:  --verbatim PATTERN',
+      `or ${LEAVE_OUT}`,
+    ]);
+  });
+  totals?.addBytes(shown, entries.length * Buffer.byteLength(base));
+  return entries.map((entry) => wantedOf(base, format, entry));
+}
+
+/** A file `web` beside `web.yaml` is a mistake: no folder that `render` writes can hold both. */
+function refuseNested(places: ReadonlyMap<string, Place>): void {
+  const sorted = Array.from(places, ([key, place]) => ({ folder: `${key}/`, place }));
+  sorted.sort((a, b) => (a.folder < b.folder ? -1 : 1));
+  let outer: (typeof sorted)[number] | undefined;
+  for (const one of sorted) {
+    if (outer === undefined || !one.folder.startsWith(outer.folder)) outer = one;
+    else if (outer.place.file !== one.place.file) {
+      const name = printable(outer.folder.slice(0, -1));
+      throw collision(`"${name}" is a value, and has keys below it`, outer.place, one.place);
+    }
+  }
+}
+
+function collision(problem: string, ...places: readonly Place[]): CommandError {
+  const texts = places.map(
+    ({ file, line }) => printable(file.shown) + (line === undefined ? '' : `, line ${line}`),
+  );
+  return new CommandError(EXIT.failed, `${problem}: ${texts.join(' and ')}`, [
+    `keep one of them, or ${LEAVE_OUT}`,
+  ]);
+}
