@@ -131,6 +131,7 @@ export const SUITES = {
       'python-dotenv',
       'python-etcd3',
       'traefik',
+      'yq',
     ],
     steps: [tests('compatibility', 2), script('compatibility --jobs 2')],
   },

@@ -274,7 +274,7 @@ export class Applier {
       }
       if (isLong && decoded.by !== undefined) yield Infinity;
       if (rules.authors) work.authorship = authorshipOf(decoded);
-      const readBytes = applyPlain(work, decoded);
+      const readBytes = applyPlain(work, decoded, rules);
       if (readBytes === undefined) yield* this.#applyCommand(work, decoded, rules);
       yield readBytes ?? COMMAND_BYTES;
     }
@@ -385,13 +385,13 @@ function* changeAccess(
  * Fast path that applies a simple command without yielding, and returns the size of the value it
  * read. Returns `undefined`, and changes nothing, if the command must be applied incrementally.
  */
-function applyPlain(work: SlotWork, command: ClientCommand): number | undefined {
+function applyPlain(work: SlotWork, command: ClientCommand, rules: SlotRules): number | undefined {
   const operation = plainOperation(command);
   if (operation === undefined || !areInMemory(work, usedByAction(operation))) return undefined;
   const before = work.item(operation.key);
   if (before?.lifetime !== undefined) return undefined;
   const { quotas, revision } = work;
-  const applied = applyToKey(work, before, operation, work);
+  const applied = applyToKey(work, before, operation, work, rules);
   const { answer, writes } =
     quotas.current.size === 0 ? applied : runToEnd(charged(work, quotas, applied, revision));
   work.add(writes);

@@ -45,7 +45,7 @@ export function addKeyCommands(program: StrictCommand): void {
     .alias('set')
     .option('--ttl <time>', 'delete the key after this time, such as 30s or 2h')
     .option('--lease <id>', 'delete the key when this lease ends')
-    .option('--type <type>', 'media type of the value')
+    .option('--type <type>', 'media type of the value; text/plain makes a typed key a string')
     .option('--literal', 'take VALUE as it is, even if it is - or begins with @');
   runs(withKey64(withConditions(put)), async () => (await import('./keys/put.ts')).put);
 

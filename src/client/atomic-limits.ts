@@ -13,6 +13,8 @@ export interface AtomicLimits {
   readonly bytes: number;
   /** `Infinity` if it is not known. */
   readonly valueBytes: number;
+  /** Whether a put keeps the type of a boolean, number, null or list. */
+  readonly keepsTypes: boolean;
 }
 
 /** Room for a note in which every character is escaped. */
@@ -29,6 +31,7 @@ export async function atomicLimits(send: Send): Promise<AtomicLimits> {
     keys: Math.floor(numberIn(limits, 'transactionParts') / 2),
     bytes: numberIn(limits, 'transactionBytes') - NOTE_BYTES,
     valueBytes: numberIn(limits, 'valueBytes'),
+    keepsTypes: 'keptTypeBytes' in limits && limits.keptTypeBytes > 0,
   };
 }
 

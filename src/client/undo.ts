@@ -210,12 +210,16 @@ function callOf(
     return KV.put(key ?? fromBase64(key64), body, {
       ifRevision: step.current,
       note,
+      exactType: true,
       ...traitsOf(step, step.before),
     });
   }
   const guards = batch.map(({ current, key, key64 }) => ({ key, key64, revision: current }));
   // oxlint-disable-next-line no-thenable -- `then` is a field of the transaction API
-  return KV.txn(JSON.stringify({ if: guards, then: batch.map(actionOf) }), { note });
+  return KV.txn(JSON.stringify({ if: guards, then: batch.map(actionOf) }), {
+    note,
+    exactType: true,
+  });
 }
 
 function actionOf(step: Step): JsonObject {

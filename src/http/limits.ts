@@ -13,12 +13,15 @@ import {
   MAX_TRANSACTION_RANGES,
   SCANNED_PER_CHANGED,
 } from '../kv/transactions/transaction.ts';
-import { LARGE_TRANSACTIONS } from '../levels/gates.ts';
+import { KEPT_TYPE_BYTES } from '../kv/literal-types.ts';
+import { KEPT_TYPES, LARGE_TRANSACTIONS } from '../levels/gates.ts';
 import type { Level } from '../paxos/cluster-level.ts';
 
 export interface HttpLimits extends ApiLimits {
   readonly keyBytes: number;
   readonly contentTypeBytes: number;
+  /** Maximum size of a word or number that keeps a key's type; 0 if the level keeps no types. */
+  readonly keptTypeBytes: number;
   /** Maximum number of revisions in one `If-Match` or `If-None-Match`. */
   readonly conditionTags: number;
   readonly jsonBytes: number;
@@ -102,6 +105,7 @@ export const DEFAULT_HTTP_LIMITS: HttpLimits = {
   // Room for a list's prefix, start, end and delimiter, all percent-encoded, and its cursor.
   headerBytes: 16 * MAX_KEY_BYTES,
   contentTypeBytes: 256,
+  keptTypeBytes: KEPT_TYPE_BYTES,
   conditionTags: 64,
   jsonBytes: 65_536,
   transactionBytes: 4_194_304,
@@ -136,7 +140,7 @@ export const PARTS_AT_ANY_LEVEL = 1000;
 
 /** The limits that every replica of a cluster at this level has. */
 export function limitsInForce(limits: HttpLimits, level: Level): HttpLimits {
-  if (level >= LARGE_TRANSACTIONS) return limits;
+  if (level >= Math.max(KEPT_TYPES, LARGE_TRANSACTIONS)) return limits;
   const transactionParts = Math.min(limits.transactionParts, PARTS_AT_ANY_LEVEL);
-  return { ...limits, transactionParts };
+  return { ...limits, transactionParts, keptTypeBytes: 0 };
 }

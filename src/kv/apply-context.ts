@@ -30,6 +30,7 @@ export interface ApplyRules {
   readonly leaseTimers: boolean;
   readonly lazyQueues: boolean;
   readonly pagedLists: boolean;
+  readonly keptTypes: boolean;
 }
 
 export interface ApplyContext extends Moment {

@@ -13,6 +13,7 @@ import {
   type ApplyContext,
   type Applying,
   type ApplyLimits,
+  type ApplyRules,
   type LifetimeChange,
   MAX_SUPERSEDED_BYTES,
   type Moment,
@@ -28,6 +29,7 @@ import { applyRecordBackup } from './last-backup.ts';
 import { leaseSteps } from './leases/lock-and-lease-grants.ts';
 import { isLeaseOperation } from './leases/lease-codec.ts';
 import type { EndLimits } from './leases/lease-end.ts';
+import { keptType } from './literal-types.ts';
 import type { Condition, Delete, Increment, Operation, Put, Revisions } from './operation.ts';
 import { runToEnd } from './pausable.ts';
 import { quotaSteps } from './quotas/apply-quotas.ts';
@@ -59,7 +61,7 @@ export function* applySteps(
   if (isOnOneKey(operation)) {
     yield* loaded(view, usedByAction(operation));
     const before = view.item(operation.key);
-    const applied = applyToKey(view, before, operation, context);
+    const applied = applyToKey(view, before, operation, context, context.rules);
     yield valueLength(before);
     return applied;
   }
@@ -90,10 +92,11 @@ export function applyToKey(
   before: Item | undefined,
   operation: KeyOperation,
   context: Moment,
+  rules: ApplyRules,
 ): Applied {
   switch (operation.type) {
     case 'put':
-      return applyPut(view, before, operation, context);
+      return applyPut(view, before, operation, context, rules);
     case 'delete':
       return applyDelete(before, operation, context.revision);
     case 'increment':
@@ -108,12 +111,15 @@ function applyPut(
   before: Item | undefined,
   operation: Put,
   context: Moment,
+  rules: ApplyRules,
 ): Applied {
   const { revision } = context;
   if (!isMet(operation.condition, before)) return conditionFailed(before, revision);
   const lifetime = lifetimeOf(view, operation.lifetime, context);
   if (lifetime === 'gone') return { writes: [], answer: { type: 'leaseGone', revision } };
-  const { key, value, contentType } = operation;
+  const { key, value } = operation;
+  const keepsType = rules.keptTypes && operation.exactType !== true;
+  const contentType = keepsType ? keptType(before, operation) : operation.contentType;
   const next = revision + 1;
   const item = itemAfter(before, { value, contentType, lifetime }, next);
   const created = before === undefined;

@@ -3,7 +3,7 @@
  *
  *   format (1 byte)  id (16 bytes)  [idempotency: key  hash (32 bytes)]  [fence: name  number]  [sender]
  *   [remarks: subject  note]
- *   shape (1 byte)  key  [revisions of ifMatch]  [revisions of ifNoneMatch]
+ *   [exact type (1 byte)]  shape (1 byte)  key  [revisions of ifMatch]  [revisions of ifNoneMatch]
  *   put: contentType  [lifetime]  value (up to the end)  increment: by (numeric-value.ts)
  *
  *   format: 1, plus 1 if there is an idempotency key, plus 2 if there is a fence, plus 4 if there is
@@ -80,6 +80,8 @@ const IF_NONE_MATCH_UNIT = 32;
 const ACCESS = DELETE_RANGE + IF_NONE_MATCH_UNIT;
 const QUOTA = TRANSACTION + IF_NONE_MATCH_UNIT;
 const RAISE = COMPACT + IF_NONE_MATCH_UNIT;
+/** Stands before the shape of a put or a transaction that has `exactType`. */
+const EXACT_TYPE = DELETE_RANGE + 2 * IF_NONE_MATCH_UNIT;
 const LIFETIME = 128;
 const NO_REVISIONS = 0;
 const ANY_REVISION = 1;
@@ -116,8 +118,8 @@ function plainPutLength(command: ClientCommand): number | undefined {
   if (operation.type !== 'put' || idempotency !== undefined || fence !== undefined)
     return undefined;
   if (by !== undefined || note !== undefined) return undefined;
-  const { condition, contentType, key, lifetime, value } = operation;
-  if (condition !== undefined || lifetime !== undefined) return undefined;
+  const { condition, contentType, exactType, key, lifetime, value } = operation;
+  if (condition !== undefined || lifetime !== undefined || exactType) return undefined;
   const formatAndShape = 2;
   return (
     formatAndShape + COMMAND_ID_BYTES + stringLength(key) + stringLength(contentType) + value.length
@@ -146,6 +148,7 @@ function writeCommand(sink: ByteSink, command: ClientCommand): void {
   if (hasRemarks) writeRemarks(sink, by?.subject, note);
   const problem = fenceProblem(operation, fence);
   if (problem !== undefined) throw new Error(problem);
+  if (hasExactType(operation)) sink.writeByte(EXACT_TYPE);
   sink.writeByte(shapeOf(operation));
   writeOperation(sink, operation);
 }
@@ -192,7 +195,8 @@ export function decodeCommand(bytes: Uint8Array): ClientCommand {
   const sender = units % REMARKS_UNIT >= SENDER_UNIT ? readSender(reader) : undefined;
   const remarks = units >= REMARKS_UNIT ? readRemarks(reader, sender !== undefined) : undefined;
   const by = sender && remarks?.subject ? { subject: remarks.subject, ...sender } : sender;
-  const operation = readOperation(reader, reader.readByte());
+  const shape = reader.readByte();
+  const operation = shape === EXACT_TYPE ? readWithExactType(reader) : readOperation(reader, shape);
   reader.finish();
   const problem = fenceProblem(operation, fence);
   if (problem !== undefined) reader.refuse(problem);
@@ -216,6 +220,12 @@ function readIdempotencyKey(reader: ByteReader): IdempotencyKey {
   const key = reader.readString(MAX_IDEMPOTENCY_KEY_BYTES);
   if (key.length === 0) reader.refuse('idempotency key is empty');
   return { key, hash: reader.readBytes(HASH_BYTES) };
+}
+
+function hasExactType(operation: Operation): boolean {
+  return (
+    (operation.type === 'put' || operation.type === 'transaction') && operation.exactType === true
+  );
 }
 
 function shapeOf(operation: Operation): number {
@@ -287,6 +297,13 @@ function writeRevisions(sink: ByteSink, revisions: Revisions | undefined): void 
   if (revisions === undefined || revisions === '*') return;
   sink.writeCount(revisions.length);
   for (const revision of revisions) sink.writeCount(revision);
+}
+
+function readWithExactType(reader: ByteReader): Put | Transaction {
+  const operation = readOperation(reader, reader.readByte());
+  return operation.type === 'put' || operation.type === 'transaction'
+    ? { exactType: true, ...operation }
+    : reader.refuse('only a put or a transaction has an exact type');
 }
 
 function readOperation(reader: ByteReader, shape: number): Operation {

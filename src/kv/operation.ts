@@ -30,6 +30,8 @@ export interface Put {
   readonly key: Key;
   readonly value: Uint8Array;
   readonly contentType: string;
+  /** Stores the content type even over that of a literal (literal-types.ts). */
+  readonly exactType?: true;
   /** The key's lease or TTL. Absent if the key lives until it is deleted. */
   readonly lifetime?: RequestedLifetime | undefined;
   readonly condition?: Condition;

@@ -1,12 +1,13 @@
 /**
  * Prefetch hints: a command announces the values it is about to use, so that the caller can load
- * them from disk without blocking. A plain put needs none, since an item's metadata is available
+ * them from disk without blocking. Most puts need none, since an item's metadata is available
  * without a read. A missing hint only makes the access slower.
  */
 import type { Applying, LifetimeChange, ValueRead, View } from './apply-context.ts';
 import type { Key } from './key.ts';
 import { leaseKey } from './leases/lease-records.ts';
 import type { Lifetime, RequestedLifetime } from './lifetime.ts';
+import { mayKeepType } from './literal-types.ts';
 import type { Action, Guard } from './transactions/transaction.ts';
 
 type Memory = Pick<View, 'isInMemory'>;
@@ -49,7 +50,8 @@ export function usedByGuard({ end, key, type }: Guard): readonly Key[] {
 export function usedByAction(action: Action | { readonly type: 'branch' }): readonly Key[] {
   if (action.type === 'put') {
     const lease = leaseRecordOf(action.lifetime);
-    return action.prev === true || action.keepValue === true ? [...lease, action.key] : lease;
+    const readsKey = action.prev === true || action.keepValue === true || mayKeepType(action);
+    return readsKey ? [...lease, action.key] : lease;
   }
   if (action.type === 'delete') return action.prev === true ? [action.key] : NONE;
   return action.type === 'get' || action.type === 'increment' ? [action.key] : NONE;

@@ -46,6 +46,8 @@ function rulesOf(level: Level): SlotRules {
     lazyQueues: level >= 8,
     // The names of tokens, users, roles and quotas are in pages. Before, each list was one record.
     pagedLists: level >= 8,
+    // A put with a default content type keeps that of a literal. Before, it replaced it.
+    keptTypes: level >= 9,
   });
 }
 

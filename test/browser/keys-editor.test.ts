@@ -1,6 +1,7 @@
 /** The editor of values: JSON, drafts, and the history with its diffs. */
 import { describe, expect, test } from 'vitest';
 import type { PutOptions } from '../../src/client/client.ts';
+import { BOOLEAN_TYPE } from '../../src/kv/literal-types.ts';
 import { hasBrowser, sharedPage, type View, PHONE } from './support/page.ts';
 import { storeOf } from './support/store.ts';
 
@@ -65,6 +66,24 @@ describe.skipIf(!hasBrowser)('the editor', () => {
       text,
       contentType: 'text/plain; charset=utf-8',
     });
+  });
+
+  test('keeps a boolean one, and makes it a string only on purpose', async () => {
+    const store = storeOf(page());
+    await store.put('flag', 'true', { contentType: BOOLEAN_TYPE });
+    const first = await edit('flag');
+    await first.fill('Value', 'false');
+    await first.press('Save');
+    await first.sees('was saved');
+    expect(await store.get('flag')).toMatchObject({ text: 'false', contentType: BOOLEAN_TYPE });
+    const view = await edit('flag');
+    await view.fill('Value', 'maybe');
+    await view.press('Save');
+    await view.sees('Nothing was saved');
+    await view.tab.getByRole('checkbox', { name: 'Save it as text' }).check();
+    await view.press('Save');
+    await view.sees('was saved');
+    expect((await store.get('flag'))?.contentType).toBe('text/plain; charset=utf-8');
   });
 
   test('saves with Ctrl+Enter from outside the value too', async () => {

@@ -5,7 +5,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import type { Entry } from '../../src/cli/config/entry.ts';
-import { variablesOf } from '../../src/cli/config/names.ts';
+import { byName, variablesOf } from '../../src/cli/config/names.ts';
 import { readSource } from '../../src/cli/config/source.ts';
 import { jsonEntries, yamlEntries } from '../../src/cli/config/tree-reader.ts';
 import { jsonText, yamlText } from '../../src/cli/config/tree-writer.ts';
@@ -55,9 +55,10 @@ test('any names and values survive JSON and YAML', () => {
   fc.assert(
     fc.property(fc.array(fc.tuple(name, anyText)), (pairs) => {
       const values = new Map(pairs);
-      expect(mapOf(jsonEntries(jsonText(values)))).toEqual(values);
-      expect(mapOf(yamlEntries(yamlText(values)))).toEqual(values);
-      expect(parse(yamlText(values))).toEqual(JSON.parse(jsonText(values)));
+      const items = byName(readOf(Object.fromEntries(values)));
+      expect(mapOf(jsonEntries(jsonText(items)))).toEqual(values);
+      expect(mapOf(yamlEntries(yamlText(items)))).toEqual(values);
+      expect(parse(yamlText(items))).toEqual(JSON.parse(jsonText(items)));
     }),
     { numRuns: 300 },
   );

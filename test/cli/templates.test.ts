@@ -6,8 +6,8 @@ import { expect, test } from 'vitest';
 import type { PrefixesRead } from '../../src/cli/config/prefixes.ts';
 import { jsonOf } from '../../src/cli/config/template/literal.ts';
 import { fillTemplates } from '../../src/cli/config/template/templates.ts';
-import { literalTypeOf } from '../../src/cli/config/typed-value.ts';
 import { Item } from '../../src/client/item.ts';
+import { LITERAL_TYPE } from '../../src/kv/literal-types.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 type Values = Readonly<Record<string, string>>;
@@ -15,7 +15,7 @@ type Values = Readonly<Record<string, string>>;
 function prefixOf(prefix: string, texts: Values, literals: Values = {}) {
   const rest = { revision: 1, createRevision: 1, version: 1 };
   const items = Object.entries({ ...texts, ...literals }).map(([name, value]) => {
-    const contentType = name in literals ? literalTypeOf(value) : 'text/plain';
+    const contentType = name in literals ? LITERAL_TYPE : 'text/plain';
     return new Item({ key: prefix + name, value, contentType, ...rest });
   });
   return { prefix, items };

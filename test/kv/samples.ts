@@ -191,6 +191,7 @@ export const anyOperation: fc.Arbitrary<Operation> = fc.oneof(
       lifetime: anyRequestedLifetime,
       condition: anyCondition,
       prev: fc.boolean(),
+      exactType: fc.constant(true as const),
     },
     { requiredKeys: ['type', 'key', 'value', 'contentType', 'prev'] },
   ),
@@ -214,6 +215,7 @@ export const anyOperation: fc.Arbitrary<Operation> = fc.oneof(
     { requiredKeys: ['type', 'key', 'by'] },
   ),
   { arbitrary: anyTransaction(anyKey, anyValue), weight: 2 },
+  anyTransaction(anyKey, anyValue).map((one) => ({ ...one, exactType: true as const })),
   fc.record(
     {
       type: fc.constant('compact' as const),

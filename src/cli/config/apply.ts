@@ -177,10 +177,11 @@ async function write(
           ? kv.put(key, after.value, {
               ifRevision: before?.revision ?? 0,
               contentType: after.contentType ?? before?.contentType,
+              exactType: true,
               note,
               ...call,
             })
-          : kv.txn(json, { note, ...call }),
+          : kv.txn(json, { exactType: true, note, ...call }),
     );
     return revision;
   } catch (error) {

@@ -8,6 +8,7 @@ import { shownKey } from '../keys/key-argument.ts';
 import { refuseBeside } from '../option-pairs.ts';
 import { amount } from '../progress.ts';
 import { type Change, keyJson, makePlan, type PlanOptions, WAYS_OUT } from './plan.ts';
+import { typeNameOf } from './typed-value.ts';
 
 /** Comparing takes quadratic time. Beyond this many different lines, all are shown. */
 const MAX_EDITS = 2_000;
@@ -25,11 +26,13 @@ export async function diff(call: Call<DiffOptions>): Promise<number> {
   const isWatched = out.isTerminal && !process.env['CI'];
   const showsValues = options.showValues ?? (isWatched && options.brief !== true);
   const { changes, conflicts, counts, revision } = await makePlan(call);
-  const show = (change: Change, action: string, ...why: readonly string[]): void => {
+  const show = (change: Change, action: string, why?: string): void => {
     const key = keyJson(change.key);
     const lines = showsValues ? linesOf(change) : undefined;
-    if (isJson) return out.json({ action, ...key, lines });
-    out.fields(action, shownKey(key), ...why);
+    const type = typeChangeOf(change);
+    if (isJson) return out.json({ action, ...key, type, lines });
+    const remark = why ?? type;
+    out.fields(action, shownKey(key), ...(remark === undefined ? [] : [remark]));
     // Escaped also for a pipe, so that a carriage return shows.
     for (const line of lines ?? []) out.line(`  ${line.split('\t').map(printable).join('\t')}`);
   };
@@ -51,10 +54,21 @@ export async function diff(call: Call<DiffOptions>): Promise<number> {
   return differs ? EXIT.differs : EXIT.done;
 }
 
+/** Such as `string to number`. It gives no value away, and may be all that changes. */
+function typeChangeOf({ after, before }: Change): string | undefined {
+  if (after === undefined || before === undefined) return undefined;
+  const { contentType = before.contentType, value } = after;
+  const [old, next] = [typeNameOf(before), typeNameOf({ contentType, text: value.toString() })];
+  return old === next ? undefined : `${old} to ${next}`;
+}
+
 function linesOf({ after, before }: Change): readonly string[] {
   const [old, next] = [Buffer.from(before?.bytes ?? []), after?.value ?? Buffer.of()];
   const type =
-    before && after?.contentType !== undefined && after.contentType !== before.contentType
+    before &&
+    after?.contentType !== undefined &&
+    after.contentType !== before.contentType &&
+    after.isLiteral === undefined
       ? [`content type: ${before.contentType}, then ${after.contentType}`]
       : [];
   if (old.equals(next)) return type;

@@ -5,8 +5,8 @@ import { printable } from '../../process/terminal-text.ts';
 export interface Entry {
   readonly name: string;
   readonly text: string;
-  /** A boolean, a number or null, as yaml-literal.ts knows them, or a list in JSON. Not a string. */
-  readonly isLiteral: boolean;
+  /** A boolean, a number or null, as yaml-literal.ts knows them, or a list in JSON. Absent in a `.env` file, which has no types. */
+  readonly isLiteral?: boolean;
   readonly line: number;
 }
 

@@ -56,7 +56,6 @@ export function* envEntries(file: string, totals?: FolderTotals): Iterable<Entry
     yield {
       name,
       text: value ?? bare.replace(/[ \t]#.*/s, '').trim(),
-      isLiteral: false,
       line: from,
     };
   }

@@ -9,10 +9,12 @@ import { parseWhole } from '../durations.ts';
 import { shownKey } from '../keys/key-argument.ts';
 import { refuseBeside } from '../option-pairs.ts';
 import { amount } from '../progress.ts';
+import { limitsOf } from '../revision-limits.ts';
 import type { Session } from '../session.ts';
 import { readPrefixes } from './prefixes.ts';
 import { readSource, type SourceOptions } from './source.ts';
 import { withStoredNames } from './stored-names.ts';
+import { withType } from './typed-value.ts';
 import type { Wanted } from './wanted.ts';
 
 export interface PlanOptions extends SourceOptions {
@@ -76,8 +78,9 @@ export async function makePlan({
   let unchanged = 0;
   // A key that was right at that revision may have been given a TTL since.
   const latest = at === undefined ? undefined : await expiringItems(session, source.prefix);
-  for (const after of withStoredNames(source.keys, items, options.upper === true, session.out)) {
-    const { contentType, key, value } = after;
+  const hasTypes = source.keys.some(({ isLiteral }) => isLiteral) && (await keepsTypes(session));
+  for (const wanted of withStoredNames(source.keys, items, options.upper === true, session.out)) {
+    const { key } = wanted;
     if (key.length === 0 || key.length > MAX_KEY_BYTES)
       throw new CommandError(
         EXIT.failed,
@@ -85,6 +88,8 @@ export async function makePlan({
       );
     const before = others.get(idOf(key));
     others.delete(idOf(key));
+    const after = wanted.isLiteral === true && !hasTypes ? wanted : withType(wanted, before);
+    const { contentType, value } = after;
     const isSame =
       before !== undefined &&
       value.equals(before.bytes) &&
@@ -122,6 +127,15 @@ export async function makePlan({
       leased: leased.length,
     },
   };
+}
+
+/** Until an upgrade is finished, the next put would make a string of a typed key without a word. */
+async function keepsTypes(session: Session): Promise<boolean> {
+  if ((await limitsOf(session)).keepsTypes) return true;
+  session.out.note(
+    'Warning: booleans, numbers, null and lists are stored as strings until the cluster is upgraded. Apply again after:  synod upgrade finish',
+  );
+  return false;
 }
 
 async function expiringItems(session: Session, prefix: string): Promise<Map<string, Item>> {

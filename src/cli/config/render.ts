@@ -11,7 +11,7 @@ import { flagOf, refuseBeside } from '../option-pairs.ts';
 import { envText } from './env-writer.ts';
 import { Follower, type FollowOptions } from './follower.ts';
 import { formatOfName } from './formats.ts';
-import { byName, byVariable, textOf, unusable } from './names.ts';
+import { byName, byVariable, unusable } from './names.ts';
 import { type Content, OutputPath } from './output-path.ts';
 import type { PrefixesRead } from './prefixes.ts';
 import { jsonText, yamlText } from './tree-writer.ts';
@@ -164,14 +164,8 @@ export async function rendererOf(options: RenderOptions): Promise<Renderer> {
     );
   return {
     isFolder: false,
-    contentOf: (read) => Buffer.from((format === 'json' ? jsonText : yamlText)(textsOf(read))),
+    contentOf: (read) => Buffer.from((format === 'json' ? jsonText : yamlText)(nested(read))),
   };
-}
-
-function textsOf(read: PrefixesRead): ReadonlyMap<string, string> {
-  const texts = new Map<string, string>();
-  for (const [name, item] of nested(read)) texts.set(name, textOf(item));
-  return texts;
 }
 
 function givenVariables(words: readonly string[]): ReadonlyMap<string, string> {

@@ -2,25 +2,24 @@
 import type { Item } from '../../client/item.ts';
 import { BOOLEAN_TYPE, isLiteralType, LITERAL_TYPE } from '../../kv/literal-types.ts';
 import { unusable } from './names.ts';
+import type { Wanted } from './wanted.ts';
+import { literalJson, literalType } from './yaml-literal.ts';
 
-type Stored = Pick<Item, 'contentType' | 'key' | 'text'>;
+export type Stored = Pick<Item, 'contentType' | 'key' | 'text'>;
 
-const BOOLEAN = /^(?:true|false)$/i;
-const NULL = /^(?:null|Null|NULL|~|)$/;
-const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
-
-/** The content type for the text of a literal. */
-export function literalTypeOf(text: string): string {
-  return BOOLEAN.test(text) ? BOOLEAN_TYPE : LITERAL_TYPE;
-}
+const STRING_TYPE = 'application/octet-stream';
+const TRUE = /^(?:true|yes|on)$/i;
+const FALSE = /^(?:false|no|off)$/i;
+export const JSON_STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/;
+const STRING_OR_SPACE = new RegExp(`(${JSON_STRING.source})|\\s+`, 'g');
 
 /**
- * The JSON of a stored literal, or `undefined` for a string. Throws for a boolean that was
+ * The text of a stored literal, or `undefined` for a string. Throws for a boolean that was
  * overwritten with other text, since a program would take any string for true.
  */
-export function literalOf(item: Stored): string | undefined {
-  const json = jsonOf(item);
-  if (json !== undefined || item.contentType !== BOOLEAN_TYPE) return json;
+export function literalTextOf(item: Stored): string | undefined {
+  const text = textIfLiteral(item);
+  if (text !== undefined || item.contentType !== BOOLEAN_TYPE) return text;
   throw unusable(
     item,
     'is a boolean, but its value is neither true nor false',
@@ -28,16 +27,51 @@ export function literalOf(item: Stored): string | undefined {
   );
 }
 
-/** A key keeps its type whatever is written to it, so its text may be no literal any more. */
-function jsonOf({ contentType, text: whole }: Stored): string | undefined {
-  if (!isLiteralType(contentType)) return undefined;
-  const text = whole.trim();
-  if (BOOLEAN.test(text)) return text.toLowerCase();
-  if (NULL.test(text)) return 'null';
-  if (NUMBER.test(text) || isList(text)) return text;
-  if (contentType !== BOOLEAN_TYPE) return undefined;
-  if (/^(?:yes|on)$/i.test(text)) return 'true';
-  return /^(?:no|off)$/i.test(text) ? 'false' : undefined;
+/** Like `literalTextOf`, in JSON. Also `undefined` for `.inf` and `.nan`, which JSON lacks. */
+export function literalOf(item: Stored): string | undefined {
+  const text = literalTextOf(item);
+  return text === undefined ? undefined : jsonOf(text);
+}
+
+/**
+ * Gives a key of a source the content type to store. A source without types, such as a folder, leaves
+ * the key's as it is. What `render` has made of a value, such as `null` of `~`, means that value.
+ */
+export function withType(wanted: Wanted, before: Item | undefined): Wanted {
+  if (wanted.isLiteral === undefined) return wanted;
+  const text = wanted.value.toString();
+  const stored = before && textIfLiteral(before);
+  if (!wanted.isLiteral) {
+    const staysString =
+      before?.contentType === LITERAL_TYPE && stored === undefined && before.text === text;
+    const losesType = isLiteralType(before?.contentType) && !staysString;
+    return losesType ? { contentType: STRING_TYPE, ...wanted } : wanted;
+  }
+  if (before !== undefined && stored !== undefined) {
+    const isRendered =
+      text === stored || (text.startsWith('[') ? jsonOf(text) : text) === jsonOf(stored);
+    if (isRendered) return { ...wanted, value: Buffer.from(before.bytes) };
+  }
+  return { contentType: literalType(text) === 'bool' ? BOOLEAN_TYPE : LITERAL_TYPE, ...wanted };
+}
+
+/** What a value is in JSON and YAML, in a word. */
+export function typeNameOf(value: Omit<Stored, 'key'>): string {
+  const text = textIfLiteral(value);
+  if (text === undefined) return value.contentType === BOOLEAN_TYPE ? 'boolean' : 'string';
+  return { null: 'null', bool: 'boolean', int: 'number', float: 'number', list: 'list' }[
+    literalType(text) ?? 'list'
+  ];
+}
+
+/** A key keeps its type through a put, so its text can end in a newline, or be no literal at all. */
+function textIfLiteral(value: Omit<Stored, 'key'>): string | undefined {
+  if (!isLiteralType(value.contentType)) return undefined;
+  const text = value.text.trim();
+  if (literalType(text) !== undefined || isList(text)) return text;
+  if (value.contentType !== BOOLEAN_TYPE) return undefined;
+  if (TRUE.test(text)) return 'true';
+  return FALSE.test(text) ? 'false' : undefined;
 }
 
 function isList(text: string): boolean {
@@ -46,4 +80,12 @@ function isList(text: string): boolean {
   } catch {
     return false;
   }
+}
+
+/** A list loses its spaces and needless escapes, as when it is read from a file. */
+function jsonOf(literal: string): string | undefined {
+  if (!literal.startsWith('[')) return literalJson(literal);
+  return literal.replaceAll(STRING_OR_SPACE, (_, string?: string) =>
+    string === undefined ? '' : JSON.stringify(JSON.parse(string)),
+  );
 }

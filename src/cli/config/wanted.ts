@@ -5,8 +5,8 @@ import type { SettingsFormat } from './formats.ts';
 export interface Wanted {
   readonly key: Buffer;
   readonly value: Buffer;
-  /** In a JSON, YAML or `.env` file: see `Entry`. */
-  readonly isLiteral?: boolean;
+  /** In a JSON or YAML file: see `Entry`. */
+  readonly isLiteral?: boolean | undefined;
   /** In a `.env` file: the part of the key before the variable's name. */
   readonly envPrefix?: string | undefined;
   readonly contentType?: string | undefined;

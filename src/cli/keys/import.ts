@@ -223,12 +223,14 @@ class Batch {
    */
   #send({ put: first, revision }: ComparedKey, all: readonly ComparedKey[]): Promise<unknown> {
     const undone = 'nothing was written';
+    const exactType = all.some(({ put }) => put.contentType !== undefined);
     if (this.#chars > BATCH_CHARS) {
       const { contentType = 'application/octet-stream', encoding, key64, ttl, value } = first;
       const [key, body] = [Buffer.from(key64, 'base64url'), Buffer.from(value, encoding)];
       return this.#session.write({ undone }, ({ kv }, call) =>
         kv.put(key, body, {
           contentType,
+          exactType,
           ttl,
           ...(revision !== undefined && { ifRevision: revision }),
           ...call,
@@ -241,6 +243,6 @@ class Batch {
     );
     // oxlint-disable-next-line no-thenable -- `then` is a field of the transaction API
     const json = JSON.stringify({ if: guards, then: all.map(({ put }) => put) });
-    return this.#session.write({ undone }, ({ kv }, call) => kv.txn(json, call));
+    return this.#session.write({ undone }, ({ kv }, call) => kv.txn(json, { exactType, ...call }));
   }
 }

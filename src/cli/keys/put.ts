@@ -52,7 +52,9 @@ export async function put({
     );
   }
   const startMs = performance.now();
-  const wanted = { ...conditions, ...lifetime, contentType: options.type ?? value.type };
+  // Naming JSON does not ask for a string, which is what `render` makes of any other type.
+  const exactType = options.type !== undefined && !options.type.includes('json');
+  const wanted = { ...conditions, ...lifetime, contentType: options.type ?? value.type, exactType };
   const check = ['get', ...keyWords(key, options), '--meta'];
   const write = { idempotencyKey: options.idempotencyKey, undone: 'not written', check };
   const result = await explained({ key, undone: write.undone, options }, () =>

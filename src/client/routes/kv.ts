@@ -208,7 +208,13 @@ export interface RangeOptions extends PageOptions, RevisionOptions {
   readonly withCount?: boolean | undefined;
 }
 
-export interface KvPutOptions extends Omit<PutOptions, 'ttlMs'>, TracedOptions, NoteOptions {
+export interface TypeOptions {
+  /** Stores the content type even over that of a boolean, number, null or list of `synod apply`. */
+  readonly exactType?: boolean | undefined;
+}
+
+export interface KvPutOptions
+  extends TypeOptions, Omit<PutOptions, 'ttlMs'>, TracedOptions, NoteOptions {
   /** The key's time to live, such as `30s`. */
   readonly ttl?: string | undefined;
 }
@@ -352,6 +358,7 @@ const PUT = {
   ttl: DURATION,
   lease: LEASE,
   contentType: TEXT,
+  exactType: FLAG,
   ifAbsent: FLAG,
   note: TEXT,
   ...DELETE,
@@ -434,7 +441,7 @@ export const KV = {
       const { contentType = contentTypeOf(body), lease, note, prev, ttl } = options;
       const parts = {
         query: { ttl, lease, prev, note },
-        headers: { 'content-type': contentType },
+        headers: { 'content-type': contentType, ...typePreference(options) },
         body,
       };
       return returning<PutJson | Truncated>('revision', writeKey('PUT', key, options, parts));
@@ -463,10 +470,18 @@ export const KV = {
     }),
   ),
   txn: route(
-    [argument('the first argument', TRANSACTION), options({ note: TEXT, ...TRACED })],
-    (transaction: Transaction | string, options: TracedOptions & NoteOptions = {}) => {
+    [
+      argument('the first argument', TRANSACTION),
+      options({ note: TEXT, exactType: FLAG, ...TRACED }),
+    ],
+    (
+      transaction: Transaction | string,
+      options: TracedOptions & NoteOptions & TypeOptions = {},
+    ) => {
       const json = typeof transaction === 'string' ? transaction : transactionJson(transaction);
-      const request = writeRequest('POST', '/v1/txn', options, jsonBody(withNote(json, options)));
+      const body = jsonBody(withNote(json, options));
+      const headers = { ...body.headers, ...typePreference(options) };
+      const request = writeRequest('POST', '/v1/txn', options, { ...body, headers });
       return returning<TransactionJson | Truncated>('revision', request);
     },
   ),
@@ -489,6 +504,10 @@ export function historyItemsIn(page: HistoryPage): readonly (HistoryJson & Revis
     const [time, author, note] = [page.times?.[at], page.authors?.[at], page.notes?.[at]];
     return Object.assign(item, time && { time }, author && { author }, note && { note });
   });
+}
+
+function typePreference({ exactType }: TypeOptions): Readonly<Record<string, string>> {
+  return String(exactType) === 'true' ? { prefer: 'exact-type' } : {};
 }
 
 /** Adds the field without parsing the JSON, which would round its large numbers. */

@@ -8,7 +8,7 @@ import { DEFAULT_CONTENT_TYPE, isMediaType } from '../request/headers.ts';
 import { jsonKeyField } from '../request/key-encoding.ts';
 import { parseLifetime } from '../request/lifetime.ts';
 import { NOTE, noteProblem } from '../request/note.ts';
-import { redirectsToLeader } from '../request/prefer-header.ts';
+import { redirectsToLeader, withPreferredType } from '../request/prefer-header.ts';
 import {
   invalid,
   LIFETIME_PARAMETERS,
@@ -87,7 +87,8 @@ export function servePut(exchange: HttpExchange): void {
   if (redirectsToLeader(exchange)) return;
   readBody(exchange, { name: 'valueBytes', maxBytes: limits.valueBytes }, (value) => {
     const unconditional = { type: 'put', key, value, contentType, prev, lifetime } as const;
-    const operation = condition === undefined ? unconditional : { ...unconditional, condition };
+    const put = condition === undefined ? unconditional : { ...unconditional, condition };
+    const operation = withPreferredType(exchange, put);
     writeWhenRoom(exchange, operation, { deadlineMs, trace, body: value, note }, (answer) =>
       respondToPut(exchange, answer),
     );

@@ -2,8 +2,12 @@
  * `Prefer` (RFC 7240): `redirect` asks a follower to redirect to the leader, `require-leader` asks a
  * replica without a leader not to wait for one, and `wait=30` lets a read wait up to 30 seconds for a
  * change. `stay-queued` keeps a client in the queue of a lock for its next request. `progress` asks a
- * watch for a bookmark every second. Other preferences are ignored, as the standard requires.
+ * watch for a bookmark every second. `exact-type` stores a content type even over that of a literal.
+ * Other preferences are ignored, as the standard requires.
  */
+import type { Put } from '../../kv/operation.ts';
+import type { Transaction } from '../../kv/transactions/transaction.ts';
+import { KEPT_TYPES } from '../../levels/gates.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { Problem } from '../problem.ts';
 import { notDone } from '../response/outcome.ts';
@@ -12,6 +16,7 @@ const REDIRECT = /(?:^|,)[ \t]*redirect[ \t]*(?:[;,]|$)/i;
 const REQUIRE_LEADER = /(?:^|,)[ \t]*require-leader[ \t]*(?:[;,]|$)/i;
 const STAY_QUEUED = /(?:^|,)[ \t]*stay-queued[ \t]*(?:[;,]|$)/i;
 const PROGRESS = /(?:^|,)[ \t]*progress[ \t]*(?:[;,]|$)/i;
+const EXACT_TYPE = /(?:^|,)[ \t]*exact-type[ \t]*(?:[;,]|$)/i;
 const WAIT = /(?:^|,)[ \t]*wait[ \t]*(?:=[ \t]*([^;,]*))?(?:[;,]|$)/i;
 const SECONDS = /^(?:"(\d{1,9})"|(\d{1,9}))[ \t]*$/;
 const MS_PER_S = 1000;
@@ -52,6 +57,17 @@ export function prefersProgress({ headers: { prefer } }: HttpExchange): boolean 
 
 export function prefersToStayQueued({ headers: { prefer } }: HttpExchange): boolean {
   return prefer !== undefined && STAY_QUEUED.test(prefer);
+}
+
+/** Marks a write that prefers `exact-type`. Below the level that keeps types, every type is exact. */
+export function withPreferredType<Write extends Put | Transaction>(
+  { context, headers: { prefer } }: HttpExchange,
+  write: Write,
+): Write {
+  const isExact = prefer !== undefined && EXACT_TYPE.test(prefer);
+  return isExact && context.replica.status().level >= KEPT_TYPES
+    ? { exactType: true, ...write }
+    : write;
 }
 
 /** Parses `Prefer: wait` into ms, capped at `maxMs`. Returns 0 if it is absent. */

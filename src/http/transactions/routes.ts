@@ -9,7 +9,7 @@ import { limitsInForce, PARTS_AT_ANY_LEVEL } from '../limits.ts';
 import { readJsonWith } from '../request/body.ts';
 import { jsonKeyField } from '../request/key-encoding.ts';
 import type { TtlOf } from '../leases/time-left.ts';
-import { redirectsToLeader } from '../request/prefer-header.ts';
+import { redirectsToLeader, withPreferredType } from '../request/prefer-header.ts';
 import { parseQuery, WRITE_PARAMETERS } from '../request/query.ts';
 import { countPartsIn, parseNote, parseTransaction } from './transaction-body.ts';
 import { checkTransaction } from './transaction-shape.ts';
@@ -95,7 +95,8 @@ function serveTransaction(exchange: HttpExchange): void {
     fields: (1 + limits.transactionParts) * FIELDS_OF_PART,
   };
   const submit = ({ note, transaction }: Parsed, body: Uint8Array): void => {
-    writeWhenRoom(exchange, transaction, { ...writeOptions, body, note }, (answer) => {
+    const operation = withPreferredType(exchange, transaction);
+    writeWhenRoom(exchange, operation, { ...writeOptions, body, note }, (answer) => {
       if (answer.type !== 'transaction') {
         throw new Error(`unexpected answer: ${answer.type}`);
       }

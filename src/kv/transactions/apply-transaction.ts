@@ -17,6 +17,7 @@ import { type Item, readItem, valueLength, withoutValue } from '../item.ts';
 import { type KeyRange, rangeOfPrefix } from '../key-range.ts';
 import type { Key } from '../key.ts';
 import { ListSelection, needsWholeRange } from '../list-selection.ts';
+import { keptType } from '../literal-types.ts';
 import { unreachable } from '../../runtime/assert.ts';
 import { ownValue, readBefore, usedByAction } from '../used-values.ts';
 import { type Branch, chooseBranch, type Step } from './guards.ts';
@@ -49,7 +50,8 @@ export function* transactionSteps(
   if (failed.length > 0 && transaction.otherwise === undefined) {
     return { writes: [], answer: { type: 'guardsFailed', revision, failed } };
   }
-  const actions = new Actions({ view, context, limits, budget: ofLists });
+  const keepsTypes = rules.keptTypes && transaction.exactType !== true;
+  const actions = new Actions({ view, context, limits, budget: ofLists, keepsTypes });
   const results = yield* actions.doAll(branch);
   if (results === undefined) return { writes: [], answer: actions.refusal };
   const { lifetimes, released, writes } = yield* actions.overlay.changed();
@@ -71,6 +73,7 @@ interface TransactionContext {
   readonly context: ApplyContext;
   readonly limits: ApplyLimits;
   readonly budget: ScanBudget;
+  readonly keepsTypes: boolean;
 }
 
 type StepOnKey = Extract<Step, { readonly key: Key }>;
@@ -153,14 +156,16 @@ class Actions {
 
   #put(put: PutAction, action: number): ActionResult | undefined {
     const { keepLifetime = false, keepValue = false, key } = put;
-    const { context, view } = this.#around;
+    const { context, keepsTypes, view } = this.#around;
     const before = this.overlay.item(key);
     if (before === undefined && (keepValue || keepLifetime)) {
       return this.#refuse({ type: 'keyAbsent', action });
     }
     const lifetime = keepLifetime ? before?.lifetime : lifetimeOf(view, put.lifetime, context);
     if (lifetime === 'gone') return this.#refuse({ type: 'leaseGone', action });
-    const { contentType, value } = keepValue && before !== undefined ? before : put;
+    const content = keepValue && before !== undefined ? before : put;
+    const { value } = content;
+    const contentType = keepsTypes && !keepValue ? keptType(before, put) : content.contentType;
     const item = itemAfter(before, { value, contentType, lifetime }, this.#next);
     if (!this.#write(key, before, item)) return undefined;
     const { version } = item;

@@ -123,6 +123,8 @@ export interface IncrementAction {
  */
 export interface Transaction {
   readonly type: 'transaction';
+  /** As in `Put`, for all its puts. Only the outermost transaction has it. */
+  readonly exactType?: true;
   readonly guards: readonly Guard[];
   readonly whenMet: readonly Action[];
   /**

@@ -107,9 +107,11 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
   const isAsText = isBroken && verdict.value === 'asText';
   const seen = conflict.value === undefined ? item : conflict.value.item;
   const { lease } = seen ?? edit;
+  const isRetyped = fields.contentType !== edit.first.contentType && !isJsonType(contentType);
   const put: Put = {
     key: key.value,
     contentType: isAsText && !contentType.startsWith('text/plain') ? PLAIN : contentType,
+    exactType: isRetyped || isAsText || restores !== undefined,
     revision: seen?.revision,
     ttl: lease === undefined ? apiDuration(ttl.value) : undefined,
     lease,

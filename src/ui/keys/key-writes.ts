@@ -7,6 +7,8 @@ import type { ShownCall } from '../kit/curl.ts';
 export interface Put {
   readonly key: Key;
   readonly contentType: string;
+  /** Stores the content type even over that of a boolean, number, null or list. */
+  readonly exactType?: boolean;
   /** The key's expected revision. If absent, the write succeeds only if the key does not exist. */
   readonly revision?: number | undefined;
   readonly ttl?: string | undefined;

@@ -13,6 +13,7 @@ import {
   withTeams,
   withTokens,
   withTurnover,
+  withTypes,
   withVersions,
 } from './plan/special-worlds.ts';
 import { withState } from './plan/state-worlds.ts';
@@ -49,5 +50,5 @@ export function planOf(
   if (!isPlain)
     return { ...drawn, hasExpiringTokens: false, ...(asked?.oldLevel ? OLD_EPOCH : {}), ...asked };
   const shared = withTeams(streams.of('teams'), withQuotas(streams.of('quotas'), drawn));
-  return withOldEpoch(streams.of('old level'), shared);
+  return withOldEpoch(streams.of('old level'), withTypes(streams.of('types'), shared));
 }

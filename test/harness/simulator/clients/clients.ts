@@ -21,6 +21,7 @@ import { markedContent } from './content.ts';
 import { ExtendedClient } from './extended-client.ts';
 import { LeaseClient } from './lease-client.ts';
 import { QuotaAdmin } from './quota-admin.ts';
+import { TypedWriter } from './typed-writer.ts';
 import { StateQueries } from './state-queries.ts';
 import { Admin } from './tokens.ts';
 import { Wallets, WORLD } from './wallets.ts';
@@ -49,7 +50,7 @@ export class Clients {
   readonly #leaseClients: readonly LeaseClient[];
   readonly #extendedClients: readonly ExtendedClient[];
   /** Those that need no token of their own. */
-  readonly #others: (StateQueries | QuotaAdmin)[];
+  readonly #others: (StateQueries | QuotaAdmin | TypedWriter)[];
   /** Absent in worlds without access control. */
   readonly #admin: Admin | undefined;
 
@@ -100,6 +101,11 @@ export class Clients {
       this.#others.push(
         new QuotaAdmin({ ...shared, ...times, random: own, probes, log: ghost.log, keeps }),
       );
+    }
+    if (plan.hasTypes === true) {
+      const { deadlineMs, thinkMs } = plan;
+      const own = streams.of('typed writer');
+      this.#others.push(new TypedWriter({ ...shared, deadlineMs, thinkMs, random: own }));
     }
     const isExtended = plan.extendedClients > 0;
     if (wallets !== undefined) {

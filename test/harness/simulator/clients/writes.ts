@@ -12,6 +12,7 @@ import type { CommandAnswer } from '../../../../src/kv/answer.ts';
 import type { Operation } from '../../../../src/kv/operation.ts';
 import { isQuotaOperation } from '../../../../src/kv/quotas/quota.ts';
 import type { Guard, Transaction } from '../../../../src/kv/transactions/transaction.ts';
+import { isOnOneKey } from '../../../../src/kv/apply.ts';
 import { isLeaseOperation } from '../../../../src/kv/leases/lease-codec.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { Slot } from '../../../../src/paxos/command.ts';
@@ -170,9 +171,10 @@ function isAlike(operation: Operation): boolean {
 
 /** The number of a client's write. Undefined if it cannot be told apart from others. */
 export function numberOf(operation: Operation): number | undefined {
-  if (operation.type === 'put') return numberOfPut(operation);
   if (operation.type === 'transaction') return numberOfTransaction(operation);
-  if (operation.type !== 'delete' && operation.type !== 'increment') return undefined;
+  if (!isOnOneKey(operation)) return undefined;
+  const ofPut = operation.type === 'put' ? numberOfPut(operation) : undefined;
+  if (ofPut !== undefined) return ofPut;
   const revisions = operation.condition?.ifNoneMatch;
   const mark = typeof revisions === 'object' ? revisions.at(-1) : undefined;
   return mark === undefined ? undefined : numberOfMark(mark);

@@ -332,7 +332,9 @@ export class ChosenLog {
     }
     if (operation.type === 'expire' && operation.responses) this.model.touch();
     const { passedIds } = leases;
-    this.model.hasBulkDeletes = (this.#level ?? this.#firstLevel()) >= 5;
+    const level = this.#level ?? this.#firstLevel();
+    this.model.hasBulkDeletes = level >= 5;
+    this.model.keepsTypes = level >= 9;
     leases.isLevel8 = (this.#level ?? this.#firstLevel()) >= 8;
     const token = this.#tokenOf(by);
     const at = { id, timeMs, ballot: this.#ballot, token: token?.identity };

@@ -244,6 +244,8 @@ export interface ExtendedPlan {
   readonly watchersStartOver: boolean;
   /** How often an admin changes quotas (`clients/quota-admin.ts`). Absent: there are none. */
   readonly quotasEveryMs?: number;
+  /** A client writes the content types of literals (`clients/typed-writer.ts`). */
+  readonly hasTypes?: boolean;
 }
 
 /** The engine's sizes, and the faults of its files (`state-worlds.ts`). */

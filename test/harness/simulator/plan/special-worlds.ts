@@ -262,6 +262,12 @@ export function withQuotas(random: Random, plan: Plan): Plan {
   return { ...plan, quotasEveryMs: plan.thinkMs * random.pick([1, 4, 10]) };
 }
 
+const WITH_TYPES = 0.1;
+
+export function withTypes(random: Random, plan: Plan): Plan {
+  return random.chance(WITH_TYPES) ? { ...plan, hasTypes: true } : plan;
+}
+
 /** The share of the worlds with tokens that have teams. */
 const WITH_TEAMS = 0.5;
 

@@ -26,6 +26,7 @@ import { AccessModel } from './access-model.ts';
 import { LeaseModel, type ModelMoment } from './lease-model.ts';
 import { QuotaModel } from './quota-model.ts';
 import { exceededBulkLimit, modelTransaction, sumOf } from './transaction-model.ts';
+import { typeAfter } from './type-model.ts';
 import { type ContentHash, EMPTY_HASH, itemHash, minus, plus } from './content-hash.ts';
 
 export interface ModelWrite {
@@ -60,6 +61,8 @@ export class StoreModel {
   readonly access = new AccessModel();
   /** From level 5, a range that is deleted without `prev` has limits of its own. */
   hasBulkDeletes = false;
+  /** From level 9, a put can keep the content type of a literal. */
+  keepsTypes = false;
 
   constructor(maxChangedKeys: number, leases: LeaseLimits = DEFAULT_LEASE_LIMITS) {
     this.#maxChangedKeys = maxChangedKeys;
@@ -178,8 +181,9 @@ export class StoreModel {
   }
 
   #put(operation: Put, { timeMs }: ModelMoment): ModelResult {
-    const { key, value, contentType, condition, prev } = operation;
+    const { key, value, condition, prev } = operation;
     const before = this.#items.get(key);
+    const contentType = typeAfter(before, operation, this.keepsTypes && !operation.exactType);
     if (!allows(condition, before)) return this.#failed(before);
     const lifetime = this.leases.lifetimeOf(operation.lifetime, timeMs);
     if (lifetime === 'gone') return this.#unchanged({ type: 'leaseGone', revision: 0 });
@@ -241,7 +245,8 @@ export class StoreModel {
     const maxChangedKeys = this.#maxChangedKeys;
     const lifetimeOf = (requested: RequestedLifetime | undefined) =>
       this.leases.lifetimeOf(requested, timeMs);
-    const bounds = { maxChangedKeys, lifetimeOf, hasBulkDeletes: this.hasBulkDeletes };
+    const keepsTypes = this.keepsTypes && !transaction.exactType;
+    const bounds = { maxChangedKeys, lifetimeOf, hasBulkDeletes: this.hasBulkDeletes, keepsTypes };
     const outcome = modelTransaction(this.#items, transaction, next, bounds);
     const { after, answer, written } = outcome;
     if (after === undefined) return this.#unchanged({ ...answer, revision: 0 });

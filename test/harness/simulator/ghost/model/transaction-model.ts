@@ -14,6 +14,7 @@ import type {
 } from '../../../../../src/kv/transactions/transaction.ts';
 import { unreachable } from '../../../../../src/runtime/assert.ts';
 import { entriesIn, listed, looksAtAll, orderOf } from './list-model.ts';
+import { typeAfter } from './type-model.ts';
 
 type Items = ReadonlyMap<string, Item>;
 
@@ -22,6 +23,7 @@ export interface TransactionBounds {
   readonly maxChangedKeys: number;
   /** From level 5, range guards and range deletes without `prev` have limits of their own. */
   readonly hasBulkDeletes?: boolean;
+  readonly keepsTypes?: boolean;
   /** The lifetime that a put requests. `'gone'`: its lease has ended. */
   readonly lifetimeOf: (requested: RequestedLifetime | undefined) => Lifetime | undefined | 'gone';
 }
@@ -193,7 +195,10 @@ class Steps {
     if (created && (keepValue || keepLifetime)) this.refusal ??= { type: 'keyAbsent', action };
     const requested = keepLifetime ? before?.lifetime : this.#bounds.lifetimeOf(put.lifetime);
     if (requested === 'gone') this.refusal ??= { type: 'leaseGone', action };
-    const { contentType, value } = (keepValue ? before : undefined) ?? put;
+    const { contentType, value } = (keepValue ? before : undefined) ?? {
+      value: put.value,
+      contentType: typeAfter(before, put, this.#bounds.keepsTypes === true),
+    };
     const lifetime = requested === 'gone' ? undefined : requested;
     const version = this.#set(key, { contentType, value, lifetime });
     const prev = put.prev === true ? { prev: before ?? null } : {};

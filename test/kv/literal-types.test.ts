@@ -1,0 +1,42 @@
+/** When a put keeps the content type of a boolean, a number, a null or a list. */
+import { expect, test } from 'vitest';
+import type { Item } from '../../src/kv/item.ts';
+import { BOOLEAN_TYPE, keptType, LITERAL_TYPE } from '../../src/kv/literal-types.ts';
+
+const stored = (contentType: string): Item => ({
+  value: Buffer.from('1'),
+  contentType,
+  createRevision: 1,
+  revision: 1,
+  version: 1,
+});
+const typeAfter = (before: string, text: string, contentType = 'text/plain'): string =>
+  keptType(stored(before), { value: Buffer.from(text), contentType });
+
+test.each([
+  'false',
+  'False\r\n',
+  'maybe',
+  '',
+  '~',
+  ' -1.10e+3 ',
+  '0x1F',
+  '-.inf',
+  '9'.repeat(64),
+  ` [${'1,'.repeat(1_000)}1]`,
+])('a put keeps the type of a literal: %#', (text) => {
+  expect(typeAfter(LITERAL_TYPE, text)).toBe(LITERAL_TYPE);
+  expect(typeAfter('application/json', text)).toBe('text/plain');
+});
+
+test.each(['two words', '"false"', '{}', '30s', 'http://proxy', '9'.repeat(65)])(
+  'a put of %s leaves a string',
+  (text) => expect(typeAfter(LITERAL_TYPE, text)).toBe('text/plain'),
+);
+
+test('only a default type gives way', () => {
+  for (const type of ['text/plain;charset=UTF-8', 'application/json; charset=utf-8'])
+    expect(typeAfter(BOOLEAN_TYPE, 'false', type)).toBe(BOOLEAN_TYPE);
+  for (const type of ['text/html', 'application/octet-stream; flags=4', LITERAL_TYPE])
+    expect(typeAfter(BOOLEAN_TYPE, 'false', type)).toBe(type);
+});
