@@ -116,15 +116,15 @@ test('a repository moves in, programs follow five commits, and one undo takes on
   expect(new Set(items.map(({ revision }) => revision))).toEqual(new Set([first]));
   expect(items.filter(({ key }) => key?.includes('README'))).toEqual([]);
 
-  for (const line of [render, 'render config/prod/ca.pem --to ca.pem']) await run(line);
-  for (const name of ['all.json', 'all.yaml']) await run(`render --prefix config/ --to ${name}`);
+  for (const line of [render, 'render conf/prod/ca.pem --to ca.pem']) await run(line);
+  for (const name of ['all.json', 'all.yaml']) await run(`render --prefix conf/ --to ${name}`);
   expect(await outputOf('/usr/bin/python3', ['-c', PYTHON, cwd])).toBe('60\n');
   expect(fs.readFileSync(at('ca.pem'), 'utf8')).toBe(cluster.ca);
 
   write('templates/routes.yaml.liquid', ROUTES);
   for (const line of [
-    'render --prefix config/edge/ --template templates --to routes',
-    'render --prefix config/targets/ --format folder --to targets',
+    'render --prefix conf/edge/ --template templates --to routes',
+    'render --prefix conf/targets/ --format folder --to targets',
   ]) {
     await run(line);
     start(`${line} --follow`);

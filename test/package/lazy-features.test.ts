@@ -45,7 +45,9 @@ test('YAML, the diff and templates', async () => {
   const endpoints = { SYNOD_ENDPOINTS: (await startReplica()).clientUrl };
   write('a.yaml', 'n: 010');
   write('a.liquid', '{{ "a/n" | key }}');
-  expect(await synod('diff a.yaml --prefix a/ || test $? = 9', endpoints)).toContain('+010');
+  expect(await synod('diff a.yaml --prefix a/ --show-values || test $? = 9', endpoints)).toContain(
+    '+010',
+  );
   await synod('apply a.yaml --prefix a/', endpoints);
   expect(await synod('render --prefix a/ --template a.liquid', endpoints)).toContain('010');
 });

@@ -111,7 +111,7 @@ test.each(['', '键'.repeat(342)])('apply refuses an empty or too long note', as
 });
 
 test('every transaction of an apply and of its undo has a note', async () => {
-  const values = Object.fromEntries(Array.from({ length: 600 }, (_, at) => [`k${at}`, '']));
+  const values = Object.fromEntries(Array.from({ length: 5001 }, (_, at) => [`k${at}`, '']));
   const note = 'n'.repeat(1024);
   const last = await apply('many/', values, '--batches', '--note', note);
   const range = `${last - 1}..${last}`;

@@ -15,7 +15,10 @@ test('the API offers everything that the last release did', () => {
     JSON.stringify(runToEnd(describeApiInSteps(ROUTES, DEFAULT_HTTP_LIMITS, version))),
   );
   // A defragmentation cuts no history, so no event has that cause.
+  // Every token may read the limits.
   expect(narrowings(released, today)).toEqual([
+    'GET /v1/limits: status 403 is gone',
+    'HEAD /v1/limits: status 403 is gone',
     'GET /v1/events: 200: text/event-stream.cause is never "defragment"',
     'Happening.cause is never "defragment"',
   ]);

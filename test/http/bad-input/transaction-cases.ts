@@ -99,15 +99,17 @@ export function transactionCases(): readonly BadInputCase[] {
     action('a mistake in an inner transaction', '{"op":"txn","then":[{"op":"put"}]}'),
     action('an inner and an outer write to a key', `{"op":"txn","then":[],"else":[${PUT}]},${PUT}`),
     {
-      name: 'transaction of 1,001 actions, with the inner ones',
+      name: 'transaction of 10,001 actions, with the inner ones',
       bytes: transact(
-        `{"then":[{"op":"txn","then":[${'{"op":"get","key":"a"},'.repeat(999)}${PUT}]}]}`,
+        `{"then":[{"op":"txn","then":[${'{"op":"get","key":"a"},'.repeat(9999)}${PUT}]}]}`,
       ),
       ...TOO_MANY,
     },
     {
-      name: 'transaction of 1,001 actions',
-      bytes: transact(`{"then":[${'{"op":"get","key":"a"},'.repeat(1000)}{"op":"get","key":"a"}]}`),
+      name: 'transaction of 10,001 actions',
+      bytes: transact(
+        `{"then":[${'{"op":"get","key":"a"},'.repeat(10_000)}{"op":"get","key":"a"}]}`,
+      ),
       ...TOO_MANY,
     },
     {
