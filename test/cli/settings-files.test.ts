@@ -30,7 +30,7 @@ test.for([
   ['18446744073709551615', '18446744073709551615', '18446744073709551615'],
   ['0x1F', '0x1F', '31'],
   ['+1', '+1', '1'],
-  ['-.5', '-.5', '-0.5'],
+  ['.5', '.5', '0.5'],
   ['1.', '1.', '1.0'],
   ['!!int "8080"', '8080', '8080'],
   ['!!float 1', '1.0', '1.0'],
@@ -49,6 +49,7 @@ test.for([
   ['!!str 1', '1'],
   ['! true', 'true'],
   ['!!timestamp 2001-12-14', '2001-12-14'],
+  ...['-.5', '+.5'].map((text) => [text, text]),
   ...['no', '010', '1_000', '0o17', '12e4567', '12:30', '2001-12-14'].map((text) => [text, text]),
 ])('YAML %j is a string', async ([written, text]) => {
   const entries = await read('a.yaml', `a: ${written}\nb:\n- ${written}\n`);
@@ -71,6 +72,20 @@ d: [{<<: [{p: 3}, *x]}]\ne: {"<<": 4}\n`;
     d: '[{"p":3,"q":2}]',
     'e/<<': '4',
   });
+});
+
+test('a bracket may close under the name that opened it', async () => {
+  expect(await read('a.yaml', 'a: [\n  1,\n]\n')).toEqual({ a: '[1]' });
+});
+
+test('errors have their stack again after YAML was refused', async () => {
+  await expect(read('a.yaml', `a: ${'['.repeat(999)}`)).rejects.toThrow('nested');
+  expect(new Error('later').stack).toContain('settings-files.test.ts');
+});
+
+test('a .env file keeps a backslash that escapes nothing', async () => {
+  const entries = await read('.env', 'A="\\\\n\\q\\t\\"\\$\\`\\\n."');
+  expect(entries).toEqual({ A: '"\\n\\q\t"$`."' });
 });
 
 test('backticks in a .env file are quotes', async () => {
@@ -97,8 +112,8 @@ test.for([
   ['a.json', 'line 2: "b" is already in line 1', '{"a":[{"b":1,\n"b":2}]}'],
   ['.env', 'line 1: the quote is never closed', 'A=`a\nB="b"'],
   ['a.yaml', 'aliases written out, the file has more than 32 MiB', bomb('x'.repeat(20_000), nine)],
-  ['a.yaml', 'aliases written out, the file has more than 500,000 values', bomb('{}', nine)],
-  ['a.yaml', 'more than 500,000 values', bomb('[]', (alias) => `[${`${alias},`.repeat(9)}]`)],
+  ['a.yaml', 'aliases written out, the file has more than 200,000 values', bomb('{}', nine)],
+  ['a.yaml', 'more than 200,000 values', bomb('[]', (alias) => `[${`${alias},`.repeat(9)}]`)],
   ['a.json', 'more than 32 MiB', `{"${'x'.repeat(99_999)}":{${times(400, (at) => `"${at}":1,`)}}}`],
   ['a.json', 'line 1: this is nested more than 500', `{"a":${'['.repeat(99_999)}`],
   ['a.yaml', 'line 1: this is nested more than 500', `a: ${'['.repeat(9_999)}`],
@@ -108,8 +123,12 @@ test.for([
     'nested more than 500',
     `a0: &a0 1\n${times(600, (at) => `a${at + 1}: &a${at + 1} [*a${at}]\n`)}`,
   ],
-  ['a.yaml', 'more than 1,000,000 YAML tokens', `a: |\n x${'\n'.repeat(1_000_000)} y`],
-  ['a.yaml', 'has more than 8 MiB', ' '.repeat(2 ** 23 + 1)],
+  ['a.yaml', 'more than 400,000 YAML tokens', `a: |\n x${'\n'.repeat(400_000)} y`],
+  ['a.yaml', 'more than 400,000 YAML tokens', `a: "${'x'.repeat(5_000_000)}"`],
+  ['a.yaml', 'more than 400,000 YAML tokens', `a: "${'\\q'.repeat(400_000)}"`],
+  ['a.yaml', 'more than 400,000 YAML tokens', `a: '${"''".repeat(400_000)}'`],
+  ['a.yaml', 'more than 400,000 YAML tokens', '---\n'.repeat(40_000)],
+  ...['a.yaml', 'a.json', '.env'].map((name) => [name, 'than 5 MiB', ' '.repeat(5 * 2 ** 20 + 1)]),
 ])('%s is refused: %s', async ([name = '', problem, text = '']) => {
   const reading = read(name, text);
   await expect(reading).rejects.toThrow(problem);

@@ -39,7 +39,11 @@ export function repeated(name: string, line: number, first: number): CommandErro
 }
 
 export function newlinesIn(text: string): number {
+  return countOf('\n', text);
+}
+
+export function countOf(part: string, text: string): number {
   let count = 0;
-  for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) count += 1;
+  for (let at = text.indexOf(part); at >= 0; at = text.indexOf(part, at + part.length)) count += 1;
   return count;
 }

@@ -8,7 +8,16 @@ const VERBATIM = /[ \t]*('[^']*'|`[^`]*`)/y;
 const OPENING = /[ \t]*["'`]/y;
 const BARE = /[^\n]*/y;
 const END = /[ \t\r]*(?:#[^\n]*)?(?=\n|$)/y;
-const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', '\n': '' };
+const ESCAPES: Readonly<Record<string, string>> = {
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  '\n': '',
+  '"': '"',
+  $: '$',
+  '\\': '\\',
+  '`': '`',
+};
 
 export function* envEntries(file: string, totals?: FolderTotals): Iterable<Entry> {
   // If only some lines end with CRLF, those inside quotes belong to their values.
@@ -34,7 +43,7 @@ export function* envEntries(file: string, totals?: FolderTotals): Iterable<Entry
       throw refusedAt(from, 'the quote is never closed');
     const inside = text.slice(at, end);
     skip(inside.length + 1);
-    return inside.replaceAll(/\\([nrt\n"$\\`])/g, (_, next: string) => ESCAPES[next] ?? next);
+    return unescaped(inside);
   };
   const tally = new Tally(false, totals?.entries);
   while (at < text.length) {
@@ -59,4 +68,16 @@ export function* envEntries(file: string, totals?: FolderTotals): Iterable<Entry
       line: from,
     };
   }
+}
+
+/** `replaceAll` would hold all matches at once, at over 100 bytes each. */
+function unescaped(text: string): string {
+  let [result, from] = ['', 0];
+  for (let at = text.indexOf('\\'); at >= 0; at = text.indexOf('\\', at + 2)) {
+    const meant = ESCAPES[text.charAt(at + 1)];
+    if (meant === undefined) continue;
+    result += text.slice(from, at) + meant;
+    from = at + 2;
+  }
+  return result + text.slice(from);
 }

@@ -1,19 +1,15 @@
 /** The limits of one JSON, YAML or `.env` file, and of a folder of them. */
 import { CommandError, EXIT } from '../../process/exit-status.ts';
 import { fileName, refusedAt } from './entry.ts';
-import type { SettingsFormat } from './formats.ts';
 
 export const MIB = 1024 * 1024;
-export const MAX_FILE_BYTES: Readonly<Record<SettingsFormat, number>> = {
-  env: 16 * MIB,
-  json: 16 * MIB,
-  yaml: 8 * MIB,
-};
+/** One revision takes 3 MiB. The parsers need up to 32 bytes of memory for a character. */
+export const MAX_FILE_BYTES = 5 * MIB;
 export const SPLIT = 'split it into several files';
 export const IN_PARTS = 'apply its subfolders one by one, or use --exclude';
 
 const MAX_DEPTH = 500;
-const MAX_VALUES = 500_000;
+const MAX_VALUES = 200_000;
 const MAX_TOTAL_BYTES = 32 * MIB;
 
 export function checkDepth(depth: number, line: number): void {

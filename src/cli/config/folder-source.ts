@@ -91,7 +91,7 @@ function listFiles(
   const whole = matcherOf(verbatim);
   const tooMuch = (name: string, problem: string): CommandError =>
     new CommandError(EXIT.failed, `${printable(path.join(folder, name))} ${problem}`, [LEAVE_OUT]);
-  let [paths, share] = [0, 0];
+  let [paths, parsedBytes] = [0, 0];
   const isSkipped = (name: string, isFolder: boolean): boolean => {
     if (!exclusions.admits(name, isFolder)) return true;
     if (isLeftover(name) && !/(?:^|\/)\.git/.test(name)) out.note(`skipped: ${printable(name)}`);
@@ -107,13 +107,11 @@ function listFiles(
     const format = named === 'export' ? undefined : named;
     if (format === undefined && bytes > MAX_VALUE_BYTES)
       throw tooMuch(name, `has more than ${MAX_VALUE_BYTES / MIB} MiB, which no value can have`);
-    if (format !== undefined && (share += bytes / MAX_FILE_BYTES[format]) > 1) {
-      const most = `${MAX_FILE_BYTES[format] / MIB} MiB`;
+    if (format !== undefined && (parsedBytes += bytes) > MAX_FILE_BYTES)
       throw tooMuch(
         name,
-        `and the files before it are beyond the limit, which is ${most} for its format`,
+        `and the files before it are beyond the limit, which is ${MAX_FILE_BYTES / MIB} MiB of JSON, YAML and .env`,
       );
-    }
     files.push({ bytes, name, real, format, shown: path.join(folder, name) });
   }
   return files;

@@ -26,7 +26,7 @@ export async function fileEntries(
   isStated = false,
   totals?: FolderTotals,
 ): Promise<readonly Entry[]> {
-  checkFileSize(name, format, bytes.length);
+  checkFileSize(name, bytes.length);
   const text = textIn(name, bytes);
   const mayBeExport = format === 'json' && !isStated;
   if (mayBeExport && EXPORT_START.test(text)) throw likeExport(name);
@@ -46,13 +46,12 @@ export async function fileEntries(
   }
 }
 
-export function checkFileSize(name: string, format: SettingsFormat, bytes: number): void {
-  const most = MAX_FILE_BYTES[format];
-  if (bytes > most)
+export function checkFileSize(name: string, bytes: number): void {
+  if (bytes > MAX_FILE_BYTES)
     throw new CommandError(
       EXIT.failed,
-      `${fileName(name)} has more than ${most / MIB} MiB, the limit for --format ${format}`,
-      [SPLIT, ...(format === 'json' ? ['if it is an export:  --format export'] : [])],
+      `${fileName(name)} has more than ${MAX_FILE_BYTES / MIB} MiB`,
+      [SPLIT, 'if it is an export, use "synod import"'],
     );
 }
 
@@ -66,7 +65,7 @@ function likeExport(name: string): UsageError {
 function textIn(name: string, bytes: Uint8Array): string {
   try {
     const text = fileText(fileName(name), bytes);
-    return text.includes('\n') ? text : text.replaceAll('\r', '\n');
+    return text.includes('\n') ? text : text.split('\r').join('\n');
   } catch (error) {
     throw new CommandError(EXIT.failed, messageOf(error));
   }

@@ -5,8 +5,9 @@ import { printable } from '../../process/terminal-text.ts';
 import { ImportFile } from '../keys/import-file.ts';
 import type { Output } from '../output.ts';
 import { fileName, inFile, refusedAt } from './entry.ts';
+import { limitedExport } from './export-limits.ts';
 import { type FolderOptions, folderSource } from './folder-source.ts';
-import { type FileFormat, formatOfName, type SettingsFormat } from './formats.ts';
+import { type FileFormat, formatOfName } from './formats.ts';
 import { checkPrefix } from './prefixes.ts';
 import { checkFileSize, fileEntries } from './settings-file.ts';
 import { type Source, type Wanted, wantedOf } from './wanted.ts';
@@ -43,22 +44,18 @@ export async function readSource(
     return inExport(input, options, out).catch((error: unknown) => {
       throw inFile(name, error);
     });
-  const bytes = await limited(input, name, named);
+  const bytes = await limited(input, name);
   const entries = await fileEntries(name, named, bytes, options.format !== undefined);
   const prefix = prefixOf(options);
   return { prefix, keys: entries.map((entry) => wantedOf(prefix, named, entry)) };
 }
 
 /** A pipe has no size to ask for, so this counts while it reads. */
-async function limited(
-  input: AsyncIterable<Buffer>,
-  name: string,
-  format: SettingsFormat,
-): Promise<Buffer> {
+async function limited(input: AsyncIterable<Buffer>, name: string): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of input) {
-    checkFileSize(name, format, (bytes += chunk.length));
+    checkFileSize(name, (bytes += chunk.length));
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
@@ -81,7 +78,7 @@ async function inExport(
   const file = new ImportFile(1);
   const keys: Wanted[] = [];
   const seen = new Map<string, () => number>();
-  for await (const { place, put } of file.keys(input)) {
+  for await (const { place, put } of file.keys(input, limitedExport)) {
     const key = Buffer.from(put.key64, 'base64url');
     const first = seen.get(put.key64);
     if (first !== undefined)

@@ -1,11 +1,11 @@
 /**
  * The booleans, numbers and nulls on which YAML 1.1 and 1.2 agree, and those of JSON. Everything else
- * is a string: `no`, `1_000`, dates, and numbers with a zero in front, such as `010`.
+ * is a string: `no`, `1_000`, `-.5`, dates, and numbers with a zero in front, such as `010`.
  */
 
 const JSON_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 const INTEGER = /^(?:[+-]?(?:0|[1-9]\d*)|0x[\dA-Fa-f]{1,256})$/;
-const FLOAT = /^(?:[+-]?(?:0|[1-9]\d*)\.\d*|[+-]?\.\d+)(?:[eE][+-]\d+)?$/;
+const FLOAT = /^(?:[+-]?(?:0|[1-9]\d*)\.\d*|\.\d+)(?:[eE][+-]\d+)?$/;
 const NOT_FINITE = /^(?:[+-]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$/;
 
 /** A number in JSON and YAML 1.2, but a string in YAML 1.1, as a commit id such as `12e4567` is meant. */

@@ -1,7 +1,8 @@
 /** Parses one YAML document, and resolves its tags, aliases and merge keys. Scalars keep their text. */
 import {
   Composer,
-  type CST,
+  CST,
+  type Document,
   isAlias,
   isMap,
   isScalar,
@@ -14,7 +15,7 @@ import {
   type YAMLMap,
 } from 'yaml';
 import { printable } from '../../process/terminal-text.ts';
-import { newlinesIn, refusedAt, refuseRepeated } from './entry.ts';
+import { countOf, newlinesIn, refusedAt, refuseRepeated } from './entry.ts';
 import { checkDepth, type FolderTotals, IN_PARTS, SPLIT, Tally } from './file-limits.ts';
 import { type Field, malformed, type Text, type Value } from './tree.ts';
 import { BARE_EXPONENT, literalType } from './yaml-literal.ts';
@@ -23,18 +24,21 @@ const STANDARD = 'tag:yaml.org,2002:';
 /** The failsafe schema has only strings, so every scalar arrives as it is written. */
 const OPTIONS = { schema: 'failsafe', resolveKnownTags: false, uniqueKeys: false };
 /** The parser takes about 200 bytes of memory for each. */
-const MAX_TOKENS = 1_000_000;
+const MAX_TOKENS = 400_000;
+/** Text in double quotes is built character by character, so this many cost as much as a token. */
+const QUOTED_PER_TOKEN = 12;
+/** What each document costs. */
+const DOCUMENT_TOKENS = 10;
 
 export function yamlTree(
   text: string,
   totals?: FolderTotals,
 ): { readonly root?: Value; readonly hasAliases: boolean } {
-  checkTokens(text, totals);
   const lines = new LineCounter();
   const lineAt = (offset: number): number => lines.linePos(offset).line;
   const resolver = new Resolver(lineAt, new Tally(true, totals?.merged));
   let root: Value | undefined;
-  for (const document of new Composer(OPTIONS).compose(parse(text, lines), true)) {
+  for (const document of documentsOf(parse(text, lines, totals))) {
     // Tags are judged below.
     const warnings = document.warnings.filter(({ code }) => code !== 'TAG_RESOLVE_FAILED');
     const error = document.errors[0] ?? warnings[0];
@@ -56,27 +60,39 @@ function isEmpty(value: Value): boolean {
   return 'text' in value && value.text === '';
 }
 
-/** Counting is much cheaper than parsing. A block of text is one token, so its lines count too. */
-function checkTokens(text: string, totals: FolderTotals | undefined): void {
-  const counts = totals ?? { tokens: 0 };
-  let line = 1;
-  for (const token of new Lexer().lex(text)) {
-    const newlines = newlinesIn(token);
-    if ((counts.tokens += newlines || 1) > MAX_TOKENS)
-      throw refusedAt(
-        line,
-        `the ${totals ? 'folder' : 'file'} has more than ${MAX_TOKENS.toLocaleString('en')} YAML tokens`,
-        `${totals ? IN_PARTS : SPLIT}, or use JSON`,
-      );
-    line += newlines;
+/** The composer makes an `Error` for every mistake, and their stack traces would take seconds. */
+function documentsOf(tokens: Iterable<CST.Token>): Document.Parsed[] {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  try {
+    return Array.from(new Composer(OPTIONS).compose(tokens, true));
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
   }
 }
 
-/** Stops at too deep a nesting, which would overflow the composer's stack. */
-function* parse(text: string, lines: LineCounter): Generator<CST.Token> {
+/** How many tokens this one counts as. Its lines, escapes and quotes each cost memory. */
+function weightOf(source: string): number {
+  if (source === CST.DOCUMENT || source === '---') return DOCUMENT_TOKENS;
+  if (source.length === 1) return 1;
+  const lines = newlinesIn(source) || 1;
+  if (source.startsWith("'")) return lines + countOf("''", source);
+  if (!source.startsWith('"')) return lines;
+  return lines + countOf('\\', source) + Math.floor(source.length / QUOTED_PER_TOKEN);
+}
+
+/** Stops at too many tokens, and at too deep a nesting, which would overflow the composer's stack. */
+function* parse(text: string, lines: LineCounter, totals?: FolderTotals): Generator<CST.Token> {
   const parser = new Parser(lines.addNewLine);
+  const counts = totals ?? { tokens: 0 };
   lines.addNewLine(0);
   for (const source of new Lexer().lex(text)) {
+    if ((counts.tokens += weightOf(source)) > MAX_TOKENS)
+      throw refusedAt(
+        lines.lineStarts.length,
+        `the ${totals ? 'folder' : 'file'} has more than ${MAX_TOKENS.toLocaleString('en')} YAML tokens`,
+        `${totals ? IN_PARTS : SPLIT}, or use JSON`,
+      );
     for (const token of parser.next(source)) {
       if (token.type === 'error')
         throw malformed(text, lines.linePos(token.offset).line, token.message);

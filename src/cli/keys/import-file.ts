@@ -12,7 +12,7 @@ import {
   isExactly,
   refusal,
 } from './import-formats.ts';
-import { jsonIn, type Located } from './import-json.ts';
+import { jsonIn, type Limit, type Located } from './import-json.ts';
 
 /** A put action in the JSON format of a transaction. */
 export interface ImportedPut {
@@ -59,8 +59,9 @@ export class ImportFile {
 
   async *keys(
     source: AsyncIterable<Buffer> | Iterable<Buffer>,
+    limit?: Limit,
   ): AsyncGenerator<ImportedKey, void, undefined> {
-    for await (const value of jsonIn(source)) {
+    for await (const value of jsonIn(source, limit)) {
       const { format, list } = this.#unwrap(value);
       const entries = Array.isArray(list.json)
         ? list.json.map((_, at) => inside(list, `${at}`))
