@@ -9,7 +9,6 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 
 type Texts = Readonly<Record<string, string>>;
 
-vi.mock('node:timers/promises', () => ({ setTimeout: () => Promise.resolve() }));
 afterEach(() => vi.restoreAllMocks());
 
 const filesOf = (texts: Texts) =>
