@@ -22,8 +22,9 @@ const STEPS: readonly Texts[] = [
   { a: 'v1', 'sub/d': 'v3' },
   { a: 'v5', 'sub/d': 'v3', 'new/e': 'v5' },
 ];
-/** Takes long enough for a watcher to find a draft, and refuses the word "bad". */
-const CHECK = 'if grep -rq bad "$1"; then sleep 2; false; fi';
+/** Refuses the word "bad", but not before the test has made the file `go-on`. */
+const CHECK = `if grep -rq bad "$1"; then
+  echo checking; until [ -e go-on ]; do sleep 0.1; done; false; fi`;
 
 const cluster = sharedCluster({ replicas: 1 });
 let tests = 0;
@@ -52,7 +53,16 @@ async function follow(isFolder: boolean, ending: string, textOf: (step: Texts) =
   const flags = ['--prefix', prefix, '--follow', '--check', CHECK, '--to', ...to];
   const render = synod.start(['render', ...flags], { cwd });
   await render.printed('wrote');
-  return { publish, render, watched };
+  /** While a bad change is checked, a file `later` makes the watcher read the folder again. */
+  const refuse = async (meanwhile: () => Promise<void>): Promise<void> => {
+    await publish({ ...STEPS.at(-1), refused: 'bad' });
+    await render.printed('checking');
+    fs.writeFileSync(path.join(watched, `later.${ending}`), textOf({ later: 'later' }));
+    await meanwhile();
+    fs.writeFileSync(path.join(cwd, 'go-on'), '');
+    await render.printed('the check failed');
+  };
+  return { publish, refuse, watched };
 }
 
 const rulesOf = (step: Texts): Texts =>
@@ -73,7 +83,7 @@ test.for(['folder', 'file'])(
   { timeout: 120_000 },
   async (kind, { skip }) => {
     skip(...WITHOUT_WATCHERS);
-    const { publish, render, watched } = await follow(kind === 'folder', 'yml', routesOf);
+    const { publish, refuse, watched } = await follow(kind === 'folder', 'yml', routesOf);
     const traefik = await startTraefik('directory', watched);
     const byName = await startTraefik(
       'filename',
@@ -84,14 +94,12 @@ test.for(['folder', 'file'])(
       await expect.poll(() => traefik.rules(), WAIT).toEqual(rulesOf(step));
       await expect.poll(() => byName.rules(), WAIT).toMatchObject(rulesOf({ a: step['a'] ?? '' }));
     }
-    await publish({ a: 'v5', refused: 'bad' });
-    const statuses = new Set<number>();
-    const ask = async (): Promise<boolean> => {
-      statuses.add((await fetch(`${traefik.url}/bad`, { method: 'HEAD' })).status);
-      return render.hasPrinted('the check failed');
-    };
-    await expect.poll(ask, WAIT).toBe(true);
-    expect([...statuses]).toEqual([404]);
+    const statusOf = async (name: string) => (await fetch(`${traefik.url}/${name}`)).status;
+    await refuse(async () => {
+      await expect.poll(() => statusOf('later'), WAIT).toBe(200);
+      expect(await statusOf('bad')).toBe(404);
+    });
+    expect(await statusOf('bad')).toBe(404);
   },
 );
 
@@ -113,7 +121,7 @@ test.for(['folder', 'file'])(
           labels: { name, value, __metrics_path__: `/${value}` },
         })),
       );
-    const { publish, render, watched } = await follow(kind === 'folder', 'json', targetsOf);
+    const { publish, refuse, watched } = await follow(kind === 'folder', 'json', targetsOf);
     const folders = kind === 'folder' ? [watched, `${watched}/sub`] : [watched];
     const prometheus = await startPrometheus(...folders.map((one) => `${one}/*.json`));
     const found = async () =>
@@ -125,10 +133,10 @@ test.for(['folder', 'file'])(
         .map((entry) => entry.join(' '));
       await expect.poll(found, WAIT).toEqual(expected.toSorted());
     }
-    await publish({ a: 'bad', 'sub/d': 'bad' });
-    await render.printed('the check failed');
-    await publish({ a: 'good', 'sub/d': 'good' });
-    await expect.poll(() => scraped.has('/good'), WAIT).toBe(true);
+    await refuse(async () => {
+      await expect.poll(() => scraped.has('/later'), WAIT).toBe(true);
+      expect(await found()).not.toContain('refused bad');
+    });
     expect(scraped).not.toContain('/bad');
   },
 );
