@@ -136,9 +136,9 @@ test('an export is limited by what it unpacks to, and commas in its values do no
   await expect(keysOf('a.ndjson', gzipSync(Buffer.alloc(6_000_000, ' ')))).rejects.toThrow(
     'a.ndjson, line 1: the export has more than 5 MiB',
   );
-  for (const text of ['\n'.repeat(300_001), `["\\\\"${',0'.repeat(300_001)}]`])
-    await expect(keysOf('a.ndjson', text)).rejects.toThrow('more than 300,000 lines and fields');
-  const value = `"${','.repeat(300_001)}`;
+  for (const text of ['\n'.repeat(200_001), `["\\\\"${',0'.repeat(200_001)}]`])
+    await expect(keysOf('a.ndjson', text)).rejects.toThrow('more than 200,000 lines and fields');
+  const value = `"${','.repeat(200_001)}`;
   expect(await keysOf('a.ndjson', JSON.stringify({ key: 'p/a', value }))).toEqual({ a: value });
 });
 

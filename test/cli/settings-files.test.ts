@@ -128,6 +128,7 @@ test.for([
   ['a.yaml', 'more than 400,000 YAML tokens', `a: "${'\\q'.repeat(400_000)}"`],
   ['a.yaml', 'more than 400,000 YAML tokens', `a: '${"''".repeat(400_000)}'`],
   ['a.yaml', 'more than 400,000 YAML tokens', '---\n'.repeat(40_000)],
+  ['a.yaml', 'more than 400,000 YAML tokens', `a: [${'{},'.repeat(80_000)}]`],
   ...['a.yaml', 'a.json', '.env'].map((name) => [name, 'than 5 MiB', ' '.repeat(5 * 2 ** 20 + 1)]),
 ])('%s is refused: %s', async ([name = '', problem, text = '']) => {
   const reading = read(name, text);

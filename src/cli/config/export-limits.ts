@@ -2,7 +2,7 @@
 import { refusedAt } from './entry.ts';
 import { MAX_FILE_BYTES, MIB } from './file-limits.ts';
 
-const MAX_PARTS = 300_000;
+const MAX_PARTS = 200_000;
 const [NEWLINE, COMMA, QUOTE, BACKSLASH] = Buffer.from('\n,"\\');
 
 export async function* limitedExport(chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> {

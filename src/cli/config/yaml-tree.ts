@@ -27,8 +27,13 @@ const OPTIONS = { schema: 'failsafe', resolveKnownTags: false, uniqueKeys: false
 const MAX_TOKENS = 400_000;
 /** Text in double quotes is built character by character, so this many cost as much as a token. */
 const QUOTED_PER_TOKEN = 12;
-/** What each document costs. */
-const DOCUMENT_TOKENS = 10;
+/** What opens a document or a collection costs more than one token. */
+const OPENING_TOKENS = new Map([
+  [CST.DOCUMENT, 10],
+  ['---', 10],
+  ['[', 3],
+  ['{', 3],
+]);
 
 export function yamlTree(
   text: string,
@@ -73,12 +78,12 @@ function documentsOf(tokens: Iterable<CST.Token>): Document.Parsed[] {
 
 /** How many tokens this one counts as. Its lines, escapes and quotes each cost memory. */
 function weightOf(source: string): number {
-  if (source === CST.DOCUMENT || source === '---') return DOCUMENT_TOKENS;
-  if (source.length === 1) return 1;
+  if (source.length === 1 || source === '---') return OPENING_TOKENS.get(source) ?? 1;
   const lines = newlinesIn(source) || 1;
-  if (source.startsWith("'")) return lines + countOf("''", source);
+  // The lexer gives two tokens for a plain scalar, but one for a quoted one.
+  if (source.startsWith("'")) return 1 + lines + countOf("''", source);
   if (!source.startsWith('"')) return lines;
-  return lines + countOf('\\', source) + Math.floor(source.length / QUOTED_PER_TOKEN);
+  return 1 + lines + countOf('\\', source) + Math.floor(source.length / QUOTED_PER_TOKEN);
 }
 
 /** Stops at too many tokens, and at too deep a nesting, which would overflow the composer's stack. */
