@@ -6,6 +6,7 @@ import { folderSource } from '../../src/cli/config/folder-source.ts';
 import type { SettingsFormat } from '../../src/cli/config/formats.ts';
 import { fileEntries } from '../../src/cli/config/settings-file.ts';
 import { Output } from '../../src/cli/output.ts';
+import { RENDERS } from './growth-renders.ts';
 
 export interface Input {
   /** What there are `usual` of. */
@@ -32,6 +33,7 @@ export const INPUTS: readonly Input[] = [
   ),
   file('variables in .env', 'env', (count) => each(count, (at) => `V${at}="a ${at}" # why\n`)),
   { what: 'YAML files in a folder, with --expand', usual: 200, prepare: tree },
+  ...RENDERS,
 ];
 
 function file(what: string, format: SettingsFormat, textOf: (count: number) => string): Input {

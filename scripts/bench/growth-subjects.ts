@@ -6,6 +6,7 @@ import { json } from 'node:stream/consumers';
 import { z } from 'zod';
 
 import { toBytes } from '../../test/harness/etcd-wire/wire.ts';
+import { followTwoPrefixes } from './growth-renders.ts';
 import { fill } from './load.ts';
 import type { SystemReplica } from './system.ts';
 import { openAll } from './watchers.ts';
@@ -22,6 +23,8 @@ export interface Crowd {
   readonly port: Port;
   /** Leaves the number as it is. */
   operate(): Promise<unknown>;
+  /** Closes the clients that `port` does not know. */
+  readonly leave?: () => Promise<void>;
 }
 
 /** Only a replica with an admin token issues tokens. */
@@ -78,6 +81,15 @@ export const SUBJECTS: readonly Subject[] = [
       await fill(port.replica.etcdUrl, { keys, valueBytes: 16, keyShape: 'short' });
       return { port, operate: () => put(port) };
     },
+  },
+  {
+    what: 'keys rendered from two prefixes',
+    operation: 'put, read both at one revision',
+    usual: 1_000,
+    gather: async (port, count) => ({
+      port,
+      ...(await followTwoPrefixes(port.replica.clientUrl, count)),
+    }),
   },
   watches('keys', (at) => `key=watched/${at}`),
   watches('prefixes', (at) => `prefix=watched/${at}/`),

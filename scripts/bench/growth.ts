@@ -89,7 +89,8 @@ async function start(directory: string): Promise<SynodSystem> {
 }
 
 /** Waiters that leave are work for the replica, which must not fall into the next row. */
-async function disperse({ crowd: { port }, system }: Side): Promise<void> {
+async function disperse({ crowd: { leave, port }, system }: Side): Promise<void> {
+  await leave?.();
   port.close();
   await sleep(FLUSH_MS);
   const isCalm = async () => (await system.put(port.replica, 'calm', CALM_MS)) || undefined;

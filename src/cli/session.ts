@@ -157,6 +157,12 @@ export class Session {
     return this.#wasReached || this.#mayHaveArrived;
   }
 
+  /** Whether the user has been told that the cluster is down, and it still is. */
+  get hasNotedOutage(): boolean {
+    const isNoted = this.#isNobodyThere() && this.#notedMs === this.#refusedUntilMs;
+    return isNoted || this.#watchNoteAtMs === Infinity;
+  }
+
   /** The client for long-running work such as watches and locks. It survives a cluster restart. */
   get client(): Client {
     this.#client ??= this.connectTo(this.endpoints);

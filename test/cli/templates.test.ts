@@ -177,10 +177,21 @@ test.for([
   ['append', '40', '{% for i in (1..v) %}{% assign v = v | append: v %}{% endfor %}', 'characters'],
   ['text in a loop', '9999', `{% for i in (1..v) %}${'x'.repeat(9_999)}{% endfor %}`, 'characters'],
   ['a date', '%900000000d', '{{ 0 | date: v }}', 'characters'],
-  ['deep JSON', '['.repeat(5_000) + ']'.repeat(5_000), '{{ v | parse_json }}', '100 levels'],
+  ['deep JSON', '['.repeat(5_000) + ']'.repeat(5_000), '{{ v | parse_json }}', '500 levels'],
   ['an include', '', '{% include "t" %}', 'does a template include itself'],
   ['deep blocks', '', '{% if v %}'.repeat(9_000), 'nested too deeply'],
   ['lookahead', 'a', '{{ v | match: "(?=a)a" }}', 'without lookahead'],
 ])('%s beyond the limit is refused, with the file', ([, value = '', template = '', cause]) => {
   expect(() => withText(value, template)).toThrow(new RegExp(`/t(?:, line 1)?: .*${cause}`));
 });
+
+test.for([jsonText, yamlText])(
+  'many deep keys are refused before they fill the memory',
+  (write) => {
+    const names = Array.from({ length: 200 }, (_, at) => `${at}${'/a'.repeat(400)}`);
+    const { items } = prefixOf('', Object.fromEntries(names.map((name) => [name, '1'])));
+    expect(() => write(new Map(items.map((item) => [item.key, item])))).toThrow(
+      'too many deep keys',
+    );
+  },
+);

@@ -262,9 +262,9 @@ test('one key goes to one file, byte for byte, with a token for only that key', 
 
 test.for(['out.json', 'out.yaml', 'out/'])('a key that is too deep for %s is named', async (to) => {
   const { run, store } = open();
-  await store.put(`n/${'a/'.repeat(400)}a`, '1');
+  await store.put(`n/${'a/'.repeat(500)}a`, '1');
   expect(await run(`render --prefix n/ --to ${to}`)).toMatchObject(
-    failure(1, 'a/a" is more than 100 levels deep'),
+    failure(1, 'a/a" is more than 500 levels deep'),
   );
 });
 

@@ -8,7 +8,7 @@ export const MAX_FILE_BYTES = 5 * MIB;
 export const SPLIT = 'split it into several files';
 export const IN_PARTS = 'apply its subfolders one by one, or use --exclude';
 
-const MAX_DEPTH = 500;
+export const MAX_DEPTH = 500;
 const MAX_VALUES = 200_000;
 const MAX_TOTAL_BYTES = 32 * MIB;
 

@@ -75,10 +75,11 @@ export class FollowNotes {
     const failure = error instanceof SynodError ? this.#explained(error, prefixes) : error;
     const problem = messageOf(failure);
     // The words for an outage differ from try to try.
-    const cause = error instanceof SynodError && error.retryable ? OUTAGE : problem;
+    const cause =
+      failure instanceof CommandError && failure.status === EXIT.notDone ? OUTAGE : problem;
     const isKnown = Object.values(this.#said).includes(cause);
     this.#said[about] = cause;
-    if (isKnown) return;
+    if (isKnown || (cause === OUTAGE && this.#session.hasNotedOutage)) return;
     const hints = failure instanceof CommandError ? failure.hints : [];
     const first = `synod: ${printable(problem)}; ${this.#stays()}`;
     this.#session.out.note([first, ...hints].join('\n  '));
@@ -89,7 +90,10 @@ export class FollowNotes {
     const cannot = `cannot follow ${names.join(', ')}`;
     const failure = (why: string, ...hints: readonly string[]) =>
       new CommandError(EXIT.failed, `${cannot}: ${why}`, hints);
-    if (error.retryable) return failure(error.message);
+    if (error.retryable) {
+      const why = error.code === 'mirror_behind' ? 'the cluster does not respond' : error.detail;
+      return new CommandError(EXIT.notDone, `${cannot}: ${why}`, ['to see why:  synod health']);
+    }
     if (error.status === 403)
       return failure(
         'the token has lost the right to read there',

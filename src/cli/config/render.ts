@@ -9,6 +9,7 @@ import { ProcessFamily } from '../coordination/process-family.ts';
 import { parseDuration } from '../durations.ts';
 import { flagOf, refuseBeside } from '../option-pairs.ts';
 import { envText } from './env-writer.ts';
+import { MAX_DEPTH } from './file-limits.ts';
 import { Follower, type FollowOptions } from './follower.ts';
 import { formatOfName } from './formats.ts';
 import { byName, byVariable, unusable } from './names.ts';
@@ -39,7 +40,6 @@ interface Rendered {
 }
 
 const MAX_NAME_BYTES = 255;
-const MAX_LEVELS = 100;
 const FOR_PREFIXES = [
   'prefix',
   'all',
@@ -183,8 +183,8 @@ function givenVariables(words: readonly string[]): ReadonlyMap<string, string> {
 function nested(read: PrefixesRead): ReadonlyMap<string, Item> {
   const named = byName(read);
   for (const [name, item] of named)
-    if (name.length > MAX_LEVELS && name.split('/').length > MAX_LEVELS)
-      throw unusable(item, `is more than ${MAX_LEVELS} levels deep`, 'delete or rename it');
+    if (name.length > MAX_DEPTH && name.split('/').length > MAX_DEPTH)
+      throw unusable(item, `is more than ${MAX_DEPTH} levels deep`, 'delete or rename it');
   return named;
 }
 

@@ -1,25 +1,47 @@
 /** Writes keys as nested JSON or YAML. tree-reader.ts reverses it. */
 import type { Item } from '../../client/item.ts';
+import { missing } from '../../runtime/assert.ts';
 import { textOf, unusable } from './names.ts';
 import { JSON_STRING, literalOf, literalTextOf } from './typed-value.ts';
 
-/** Its strings are values as the file has them. */
-type Tree = Map<string, string | Tree>;
+/** Writes a name at a depth, with its value, or without one if an object follows. */
+type Line = (depth: number, name: string, item: Item | undefined) => string;
 
 /** JSON allows these as they are, but YAML does not, or takes them for line breaks. */
 const UNPRINTABLE = /[\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/g;
 /** YAML allows 1,024 characters for a name without `?`. */
 const MAX_PLAIN_NAME = 1_000;
+/** Each level indents all below it, so a short key with many `/` stands for a long text. */
+const MAX_INDENTS = 10_000_000;
+const LINES_AT_ONCE = 1_000;
 const LIST_PART = new RegExp(`${JSON_STRING.source}|[,:]|-?\\d[\\d.eE+-]*`, 'g');
 /** YAML 1.1 takes a number with an exponent for a string, unless it has a point and a sign. */
 const EXPONENT = /^-?\d+(?:[eE][+-]?|\.\d+[eE])\d+$/;
 
 export function jsonText(items: ReadonlyMap<string, Item>): string {
-  return `${json(treeOf(items, jsonValue), '')}\n`;
+  let [open, comma] = [0, ''];
+  const closeTo = (depth: number): string => {
+    let text = '';
+    for (; open > depth; open -= 1) text += `\n${'  '.repeat(open)}}`;
+    return text;
+  };
+  const fields = lines(items, (depth, name, item) => {
+    const start = `${closeTo(depth)}${comma}\n${'  '.repeat(depth + 1)}${quoted(name)}: `;
+    comma = item === undefined ? '' : ',';
+    if (item !== undefined) return start + jsonValue(item);
+    open += 1;
+    return `${start}{`;
+  });
+  return `{${fields}${closeTo(0)}\n}\n`;
 }
 
 export function yamlText(items: ReadonlyMap<string, Item>): string {
-  return items.size === 0 ? '{}\n' : yaml(treeOf(items, yamlValue), '');
+  if (items.size === 0) return '{}\n';
+  return lines(items, (depth, name, item) => {
+    const [indent, plain] = ['  '.repeat(depth), quoted(name)];
+    const key = plain.length > MAX_PLAIN_NAME ? `? ${plain}\n${indent}` : plain;
+    return `${indent}${key}:${item === undefined ? '' : ` ${yamlValue(item)}`}\n`;
+  });
 }
 
 function jsonValue(item: Item): string {
@@ -43,37 +65,32 @@ function yamlPart(text: string): string {
   return EXPONENT.test(text) ? `!!float ${text}` : text;
 }
 
-/** If `a` has a value, it cannot be an object too, so `a/b` stays one name beside it. */
-function treeOf(items: ReadonlyMap<string, Item>, written: (item: Item) => string): Tree {
-  const root: Tree = new Map();
-  for (const [name, item] of [...items].toSorted(([a], [b]) => (a < b ? -1 : 1))) {
-    let [tree, from] = [root, 0];
+/**
+ * In their order, the names of one object follow each other, so no tree is needed. If `a` has a
+ * value, it cannot be an object too, so `a/b` stays one name beside it.
+ */
+function lines(items: ReadonlyMap<string, Item>, line: Line): string {
+  // Joining early spares the garbage collector from copying many small strings.
+  let [text, indents, previous] = ['', 0, ''];
+  const pending: string[] = [];
+  for (const name of [...items.keys()].toSorted()) {
+    const item = items.get(name) ?? missing('the item of a name');
+    let [from, depth] = [0, 0];
     for (let end = name.indexOf('/'); end >= 0; end = name.indexOf('/', end + 1)) {
-      const inner = tree.get(name.slice(from, end)) ?? new Map<string, string | Tree>();
-      if (typeof inner === 'string') continue;
-      tree.set(name.slice(from, end), inner);
-      [tree, from] = [inner, end + 1];
+      if (items.has(name.slice(0, end))) continue;
+      if (!previous.startsWith(name.slice(0, end + 1))) {
+        pending.push(line(depth, name.slice(from, end), undefined));
+        indents += depth;
+      }
+      [from, depth] = [end + 1, depth + 1];
     }
-    tree.set(name.slice(from), written(item));
+    if ((indents += depth) > MAX_INDENTS)
+      throw unusable(item, 'is one of too many deep keys for one file', 'use fewer "/" in them');
+    pending.push(line(depth, name.slice(from), item));
+    if (pending.length >= LINES_AT_ONCE) text += pending.splice(0).join('');
+    previous = name;
   }
-  return root;
-}
-
-function json(tree: Tree, indent: string): string {
-  const inner = `${indent}  `;
-  const fields = Array.from(tree, ([name, value]) => {
-    return `\n${inner}${quoted(name)}: ${typeof value === 'string' ? value : json(value, inner)}`;
-  });
-  return `{${fields.join()}\n${indent}}`;
-}
-
-function yaml(tree: Tree, indent: string): string {
-  const fields = Array.from(tree, ([name, value]) => {
-    const key =
-      quoted(name).length > MAX_PLAIN_NAME ? `? ${quoted(name)}\n${indent}` : quoted(name);
-    return `${indent}${key}:${typeof value === 'string' ? ` ${value}\n` : `\n${yaml(value, `${indent}  `)}`}`;
-  });
-  return fields.join('');
+  return text + pending.join('');
 }
 
 function quoted(text: string): string {

@@ -86,6 +86,12 @@ export class Engine {
       if (this.#made === undefined) this.#budget.makeList(count);
       else if (count > 0) this.#budget.checkText((this.#made += count));
     };
+    const readProperty = context.readProperty.bind(context);
+    context.readProperty = (value, name) => {
+      // Liquid counts the characters of a text each time.
+      if (name === 'size' && typeof value === 'string') this.#budget.read(value);
+      return readProperty(value, name);
+    };
     return String(liquid.renderSync(template, context));
   }
 
@@ -133,9 +139,8 @@ export class Engine {
   }
 
   readonly #json = (value: unknown, space: unknown): string => {
-    let length = 0;
-    const text = jsonOf(value, asText(space), (more) => {
-      this.#budget.checkText((length += more));
+    const text = jsonOf(value, asText(space), (length) => {
+      this.#budget.checkText(length);
       this.#budget.spend(1);
     });
     this.#budget.read(text);

@@ -2,10 +2,10 @@
  * A boolean, number, null or list in a template. Conditions, loops and `json` see its type. All else
  * sees its text, so `1.10` and long numbers are written as they are stored.
  */
-import { type Comparable, Drop, toValue, toValueSync } from 'liquidjs';
 import { randomUUID } from 'node:crypto';
+import { type Comparable, Drop, toValue, toValueSync } from 'liquidjs';
+import { MAX_DEPTH } from '../file-limits.ts';
 
-const MAX_JSON_DEPTH = 100;
 const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*|[[\]{}]/g;
 const NUMBER = /^[+-]?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 const INTEGER = /^[+-]?\d{1,1000}$/;
@@ -109,8 +109,8 @@ export function parseJson(text: string): unknown {
     else if (token === ']' || token === '}') depth -= 1;
     else if (!token.startsWith('"') && `${Number(token)}` !== token)
       return `"${(mark ||= randomUUID())}${token}"`;
-    if (depth <= MAX_JSON_DEPTH) return token;
-    throw new Error(`the value is nested more than ${MAX_JSON_DEPTH} levels deep`);
+    if (depth <= MAX_DEPTH) return token;
+    throw new Error(`the value is nested more than ${MAX_DEPTH} levels deep`);
   });
   if (mark === '') return parsed;
   // `uniq` and `group_by` tell values apart by their identity.
@@ -132,28 +132,31 @@ function parsedOrRefused(text: string): unknown {
   }
 }
 
-/** Like `JSON.stringify`, but keeps the digits of literals. `onText` gets each new length of text. */
-export function jsonOf(whole: unknown, space: unknown, onText: (length: number) => void): string {
+/** Like `JSON.stringify`, but keeps the digits of literals. `onValue` gets the length so far. */
+export function jsonOf(whole: unknown, space: unknown, onValue: (length: number) => void): string {
   const gap = /\n(.*)0/s.exec(JSON.stringify([0], null, indentOf(space)))?.[1];
-  const write = (given: unknown, indent: string): string => {
+  let text = '';
+  const write = (given: unknown, indent: string): void => {
+    onValue(text.length);
     const value: unknown = toValue(given);
     const scalar = Literal.scalarJson(given);
     if (scalar !== undefined || typeof value !== 'object' || value === null) {
-      const text = scalar ?? JSON.stringify(value) ?? 'null';
-      onText(indent.length + text.length + 1);
-      return text;
+      text += scalar ?? JSON.stringify(value) ?? 'null';
+      return;
     }
-    const inner = indent + (gap ?? '');
-    const fields = Array.isArray(value)
-      ? value.map((one) => write(one, inner))
-      : Object.entries(value).map(
-          ([name, one]) => `${write(name, '')}:${gap === undefined ? '' : ' '}${write(one, inner)}`,
-        );
-    onText(2 * indent.length + 2);
-    const body = fields.length === 0 ? '' : `${inner}${fields.join(`,${inner}`)}${indent}`;
-    return Array.isArray(value) ? `[${body}]` : `{${body}}`;
+    const [isList, inner] = [Array.isArray(value), indent + (gap ?? '')];
+    let comma = '';
+    text += isList ? '[' : '{';
+    for (const [name, one] of Array.isArray(value) ? value.entries() : Object.entries(value)) {
+      text += comma + inner;
+      if (!isList) text += `${JSON.stringify(name)}:${gap === undefined ? '' : ' '}`;
+      write(one, inner);
+      comma = ',';
+    }
+    text += `${comma && indent}${isList ? ']' : '}'}`;
   };
-  return write(whole, gap === undefined ? '' : '\n');
+  write(whole, gap === undefined ? '' : '\n');
+  return text;
 }
 
 function indentOf(space: unknown): string | number {
