@@ -6,6 +6,7 @@ import { expect, test } from 'vitest';
 import type { PrefixesRead } from '../../src/cli/config/prefixes.ts';
 import { jsonOf } from '../../src/cli/config/template/literal.ts';
 import { fillTemplates } from '../../src/cli/config/template/templates.ts';
+import { jsonText, yamlText } from '../../src/cli/config/tree-writer.ts';
 import { Item } from '../../src/client/item.ts';
 import { LITERAL_TYPE } from '../../src/kv/literal-types.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';

@@ -1,6 +1,5 @@
 /** Writes keys as nested JSON or YAML. tree-reader.ts reverses it. */
 import type { Item } from '../../client/item.ts';
-import { missing } from '../../runtime/assert.ts';
 import { textOf, unusable } from './names.ts';
 import { JSON_STRING, literalOf, literalTextOf } from './typed-value.ts';
 
@@ -73,11 +72,13 @@ function lines(items: ReadonlyMap<string, Item>, line: Line): string {
   // Joining early spares the garbage collector from copying many small strings.
   let [text, indents, previous] = ['', 0, ''];
   const pending: string[] = [];
-  for (const name of [...items.keys()].toSorted()) {
-    const item = items.get(name) ?? missing('the item of a name');
+  /** The earlier names with which this one begins. */
+  const shorter: string[] = [];
+  for (const [name, item] of [...items].toSorted((a, b) => (a[0] < b[0] ? -1 : 1))) {
+    while (!name.startsWith(shorter.at(-1) ?? '')) shorter.pop();
     let [from, depth] = [0, 0];
     for (let end = name.indexOf('/'); end >= 0; end = name.indexOf('/', end + 1)) {
-      if (items.has(name.slice(0, end))) continue;
+      if (shorter.some(({ length }) => length === end)) continue;
       if (!previous.startsWith(name.slice(0, end + 1))) {
         pending.push(line(depth, name.slice(from, end), undefined));
         indents += depth;
@@ -89,6 +90,7 @@ function lines(items: ReadonlyMap<string, Item>, line: Line): string {
     pending.push(line(depth, name.slice(from), item));
     if (pending.length >= LINES_AT_ONCE) text += pending.splice(0).join('');
     previous = name;
+    shorter.push(name);
   }
   return text + pending.join('');
 }
