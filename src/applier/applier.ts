@@ -35,7 +35,8 @@ import { KEY_BYTES, type Pausable, runToEnd } from '../kv/pausable.ts';
 import { charged } from '../kv/quotas/apply-quotas.ts';
 import { QuotaTable } from '../kv/quotas/quota-table.ts';
 import type { Quotas } from '../kv/quotas/quota.ts';
-import { areInMemory, usedByAction } from '../kv/used-values.ts';
+import { mayKeepType } from '../kv/literal-types.ts';
+import { areInMemory, NO_KEYS, STEPS_AHEAD, usedByAction } from '../kv/used-values.ts';
 import { assert } from '../runtime/assert.ts';
 import { type Ballot, isHigher } from '../paxos/ballot.ts';
 import type { Command, Slot } from '../paxos/command.ts';
@@ -274,6 +275,7 @@ export class Applier {
       }
       if (isLong && decoded.by !== undefined) yield Infinity;
       if (rules.authors) work.authorship = authorshipOf(decoded);
+      if (!areInMemory(work, keyWithType(decoded))) yield typesAhead(commands, work.answers.length);
       const readBytes = applyPlain(work, decoded, rules);
       if (readBytes === undefined) yield* this.#applyCommand(work, decoded, rules);
       yield readBytes ?? COMMAND_BYTES;
@@ -379,6 +381,19 @@ function* changeAccess(
   if (writes.length > 0) work.access = yield* accessAfter(work.access, writes);
   const { roles, tokens, users } = work.access;
   if (isLong || (!hasPages && tokens.size + users.size + roles.size > MANY_TOKENS)) yield Infinity;
+}
+
+/** The key whose content type a put may have to keep. */
+function keyWithType({ operation }: ClientCommand): readonly Key[] {
+  return operation.type === 'put' && mayKeepType(operation) ? [operation.key] : NO_KEYS;
+}
+
+/** One read for the puts that follow in a slot costs far less than a read for each. */
+function typesAhead(commands: readonly Uint8Array[], from: number): ValueRead {
+  const short = commands
+    .slice(from, from + STEPS_AHEAD)
+    .filter(({ length }) => length <= LONG_BYTES);
+  return { keys: short.flatMap((bytes) => keyWithType(decodeCommand(bytes))) };
 }
 
 /**

@@ -13,8 +13,8 @@ import type { Action, Guard } from './transactions/transaction.ts';
 type Memory = Pick<View, 'isInMemory'>;
 
 /** Number of guards or actions whose values are prefetched together, to batch disk reads. */
-const STEPS_AHEAD = 128;
-const NONE: readonly Key[] = [];
+export const STEPS_AHEAD = 128;
+export const NO_KEYS: readonly Key[] = [];
 
 export function areInMemory(view: Memory, keys: readonly Key[]): boolean {
   for (const key of keys) if (view.isInMemory?.(key) === false) return false;
@@ -43,7 +43,7 @@ export function ownValue(key: Key): readonly Key[] {
 }
 
 export function usedByGuard({ end, key, type }: Guard): readonly Key[] {
-  return type === 'value' && end === undefined ? [key] : NONE;
+  return type === 'value' && end === undefined ? [key] : NO_KEYS;
 }
 
 /** Keys whose values a single-key action or operation reads. Range actions prefetch as they go. */
@@ -53,8 +53,8 @@ export function usedByAction(action: Action | { readonly type: 'branch' }): read
     const readsKey = action.prev === true || action.keepValue === true || mayKeepType(action);
     return readsKey ? [...lease, action.key] : lease;
   }
-  if (action.type === 'delete') return action.prev === true ? [action.key] : NONE;
-  return action.type === 'get' || action.type === 'increment' ? [action.key] : NONE;
+  if (action.type === 'delete') return action.prev === true ? [action.key] : NO_KEYS;
+  return action.type === 'get' || action.type === 'increment' ? [action.key] : NO_KEYS;
 }
 
 export function usedByLifetimeChange({ after, before }: LifetimeChange): readonly Key[] {
@@ -62,5 +62,5 @@ export function usedByLifetimeChange({ after, before }: LifetimeChange): readonl
 }
 
 function leaseRecordOf(lifetime: Lifetime | RequestedLifetime | undefined): readonly Key[] {
-  return lifetime?.type === 'lease' ? [leaseKey(lifetime.lease)] : NONE;
+  return lifetime?.type === 'lease' ? [leaseKey(lifetime.lease)] : NO_KEYS;
 }
