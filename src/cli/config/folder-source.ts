@@ -2,11 +2,12 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
-import { CommandError, EXIT } from '../../process/exit-status.ts';
+import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { printable } from '../../process/terminal-text.ts';
 import type { Output } from '../output.ts';
+import type { Entry } from './entry.ts';
 import { Exclusions, matcherOf } from './exclusions.ts';
-import { FolderTotals, MAX_FILE_BYTES, MIB } from './file-limits.ts';
+import { FolderTotals, IN_PARTS, MAX_FILE_BYTES, MIB } from './file-limits.ts';
 import { type FolderFile, walkFolder } from './folder-reader.ts';
 import { baseOf, foldersAbove, formatOfName, type SettingsFormat } from './formats.ts';
 import { isLeftover } from './names.ts';
@@ -25,6 +26,8 @@ interface SourceFile extends FolderFile {
   /** Absent if the file is one value. */
   readonly format: SettingsFormat | undefined;
 }
+
+type Content = Buffer | { readonly format: SettingsFormat; readonly entries: readonly Entry[] };
 
 interface Place {
   readonly file: SourceFile;
@@ -50,8 +53,12 @@ export async function folderSource(
   const places = new Map<string, Place>();
   const emptied = new Map<string, string>();
   const keys: Wanted[] = [];
-  for (const file of files) {
-    const own = await keysOf(file, prefix, expand ? totals : undefined, out);
+  // Keys take more memory than entries, so none is made until the whole is within the limits.
+  const contents = new Map<SourceFile, Content>();
+  for (const file of files)
+    contents.set(file, await contentOf(file, prefix, expand ? totals : undefined));
+  for (const [file, content] of contents) {
+    const own = keysOf(file, content, prefix, out);
     if (own.length === 0) {
       emptied.set(baseOf(file.name), file.shown);
       out.note(`Warning: ${printable(file.shown)} has no keys.`);
@@ -117,32 +124,44 @@ function listFiles(
   return files;
 }
 
-async function keysOf(
+async function contentOf(
   { format, name, real, shown }: SourceFile,
   prefix: string,
   totals: FolderTotals | undefined,
-  out: Output,
-): Promise<readonly Wanted[]> {
+): Promise<Content> {
   const bytes = readFileSync(real);
   if (format === undefined) {
     totals?.addBytes(shown, bytes.length);
-    if (getBOMEncoding(bytes) !== null)
-      out.note(
-        `Warning: ${printable(name)} begins with a byte order mark, which becomes part of its value. If that is not meant, save it as UTF-8 without one.`,
-      );
-    return [{ key: Buffer.from(prefix + name), value: bytes }];
+    return bytes;
   }
-  const base = prefix + baseOf(name);
   const entries = await fileEntries(shown, format, bytes, false, totals).catch((error: unknown) => {
-    if (!(error instanceof CommandError)) throw error;
+    if (!(error instanceof CommandError) || error.hints.includes(IN_PARTS)) throw error;
+    // A usage error advises --format, which a folder does not take.
     throw new CommandError(error.status, error.message, [
-      ...error.hints,
+      ...(error instanceof UsageError ? [] : error.hints),
       'to store this file as one value:  --verbatim PATTERN',
       `or ${LEAVE_OUT}`,
     ]);
   });
-  totals?.addBytes(shown, entries.length * Buffer.byteLength(base));
-  return entries.map((entry) => wantedOf(base, format, entry));
+  totals?.addBytes(shown, entries.length * Buffer.byteLength(prefix + baseOf(name)));
+  return { format, entries };
+}
+
+function keysOf(
+  { name }: SourceFile,
+  content: Content,
+  prefix: string,
+  out: Output,
+): readonly Wanted[] {
+  if (!Buffer.isBuffer(content)) {
+    const base = prefix + baseOf(name);
+    return content.entries.map((entry) => wantedOf(base, content.format, entry));
+  }
+  if (getBOMEncoding(content) !== null)
+    out.note(
+      `Warning: ${printable(name)} begins with a byte order mark, which becomes part of its value. If that is not meant, save it as UTF-8 without one.`,
+    );
+  return [{ key: Buffer.from(prefix + name), value: content }];
 }
 
 /** A file `web` beside `web.yaml` is a mistake: no folder that `render` writes can hold both. */
