@@ -26,7 +26,7 @@ const UNUSED_BUILDS = [
   /^yaml\/browser\//,
   /^liquidjs\/dist\/(?!liquid\.node\.js$)/,
   /^ignore\/legacy\.js$/,
-  /^re2js\/build\/(?!index\.js$)/,
+  /^re2js\/build\/(?!index\.c?js$)/,
   /^classic-level\/build\//,
 ];
 
