@@ -44,7 +44,7 @@ async function startReplica(options: SingleReplicaOptions = {}): Promise<SingleR
 test('YAML, the diff and templates', async () => {
   const endpoints = { SYNOD_ENDPOINTS: (await startReplica()).clientUrl };
   write('a.yaml', 'n: 010');
-  write('a.liquid', '{{ "a/n" | key }}');
+  write('a.liquid', '{{ "a/n" | key | match: "[0-9]+" }}');
   expect(await synod('diff a.yaml --prefix a/ --show-values || test $? = 9', endpoints)).toContain(
     '+010',
   );
