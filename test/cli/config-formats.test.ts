@@ -1,7 +1,6 @@
 /** The formats of `synod apply` and `synod render`, without a cluster. */
 import fs from 'node:fs';
 import path from 'node:path';
-import { gzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
@@ -130,16 +129,6 @@ test.for([
   ['a.ndjson', '{"key":"q/a","value":""}', 'outside of --prefix'],
 ])('%s with %j is refused', async ([name = '', text = '', problem]) => {
   await expect(keysOf(name, text)).rejects.toThrow(problem);
-});
-
-test('an export is limited by what it unpacks to, and commas in its values do not count', async () => {
-  await expect(keysOf('a.ndjson', gzipSync(Buffer.alloc(6_000_000, ' ')))).rejects.toThrow(
-    'a.ndjson, line 1: the export has more than 5 MiB',
-  );
-  for (const text of ['\n'.repeat(200_001), `["\\\\"${',0'.repeat(200_001)}]`])
-    await expect(keysOf('a.ndjson', text)).rejects.toThrow('more than 200,000 lines and fields');
-  const value = `"${','.repeat(200_001)}`;
-  expect(await keysOf('a.ndjson', JSON.stringify({ key: 'p/a', value }))).toEqual({ a: value });
 });
 
 test('a folder is read without leftovers, and its links stay inside', async () => {

@@ -198,7 +198,7 @@ test('what a failed or killed export leaves is refused', async () => {
   for (const line of [
     'import cut.ndjson',
     'apply cut.ndjson --prefix e/ --prune',
-    'diff none.json --prefix e/',
+    'diff none.json --prefix e/ --format export',
   ])
     expect(await run(line)).toMatchObject({
       stdout: '',
@@ -226,7 +226,7 @@ test('one page of a list is no export', async () => {
   expect(await run('export --curl')).toMatchObject({ status: 2, stdout: '' });
   write('page.json', JSON.stringify(await store.kv.range({ prefix: '' }, { limit: 1 })));
   const stderr = expect.stringContaining('the list has more keys than the file');
-  for (const line of ['import page.json', 'apply page.json --all --prune'])
+  for (const line of ['import page.json', 'apply page.json --all --prune --format export'])
     expect(await run(line)).toEqual({ status: 1, stdout: '', stderr });
 });
 

@@ -51,7 +51,7 @@ export function checkFileSize(name: string, bytes: number): void {
     throw new CommandError(
       EXIT.failed,
       `${fileName(name)} has more than ${MAX_FILE_BYTES / MIB} MiB`,
-      [SPLIT, 'if it is an export, use "synod import"'],
+      [SPLIT, 'if it is an export:  --format export'],
     );
 }
 

@@ -5,7 +5,6 @@ import { printable } from '../../process/terminal-text.ts';
 import { ImportFile } from '../keys/import-file.ts';
 import type { Output } from '../output.ts';
 import { fileName, inFile, refusedAt } from './entry.ts';
-import { limitedExport } from './export-limits.ts';
 import { type FolderOptions, folderSource } from './folder-source.ts';
 import { type FileFormat, formatOfName } from './formats.ts';
 import { checkPrefix } from './prefixes.ts';
@@ -78,7 +77,7 @@ async function inExport(
   const file = new ImportFile(1);
   const keys: Wanted[] = [];
   const seen = new Map<string, () => number>();
-  for await (const { place, put } of file.keys(input, limitedExport)) {
+  for await (const { place, put } of file.keys(input)) {
     const key = Buffer.from(put.key64, 'base64url');
     const first = seen.get(put.key64);
     if (first !== undefined)

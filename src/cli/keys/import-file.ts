@@ -12,7 +12,7 @@ import {
   isExactly,
   refusal,
 } from './import-formats.ts';
-import { jsonIn, type Limit, type Located } from './import-json.ts';
+import { jsonIn, type Located } from './import-json.ts';
 
 /** A put action in the JSON format of a transaction. */
 export interface ImportedPut {
@@ -59,9 +59,8 @@ export class ImportFile {
 
   async *keys(
     source: AsyncIterable<Buffer> | Iterable<Buffer>,
-    limit?: Limit,
   ): AsyncGenerator<ImportedKey, void, undefined> {
-    for await (const value of jsonIn(source, limit)) {
+    for await (const value of jsonIn(source)) {
       const { format, list } = this.#unwrap(value);
       const entries = Array.isArray(list.json)
         ? list.json.map((_, at) => inside(list, `${at}`))

@@ -12,9 +12,6 @@ import { CommandError, EXIT } from '../../process/exit-status.ts';
 
 type Chunks = AsyncIterable<Buffer> | Iterable<Buffer>;
 
-/** Passes on the uncompressed UTF-8 of a file, and throws once that is too much. */
-export type Limit = (chunks: AsyncIterable<Buffer>) => AsyncIterable<Buffer>;
-
 /** A JSON value and its location in the file. */
 export interface Located {
   readonly json: unknown;
@@ -31,14 +28,11 @@ const FORMS =
   'import reads what "synod export", "consul kv export" and "etcdctl get -w json" write';
 
 /** Streams newline-delimited JSON line by line. Any other layout is parsed as a whole. */
-export async function* jsonIn(
-  source: Chunks,
-  limit: Limit = (all) => all,
-): AsyncGenerator<Located, void, undefined> {
+export async function* jsonIn(source: Chunks): AsyncGenerator<Located, void, undefined> {
   let number = 0;
   let isFirst = true;
   let whole: { readonly from: number; readonly lines: string[]; chars: number } | undefined;
-  for await (const lines of linesOf(limit(asUtf8(uncompressed(source))))) {
+  for await (const lines of linesOf(asUtf8(uncompressed(source)))) {
     for (const bytes of lines) {
       number += 1;
       const text = textOf(bytes, number);
