@@ -14,8 +14,9 @@ export const KEPT_TYPE_BYTES = 64;
 /** What clients and HTTP libraries send when their user has not chosen a type. */
 const DEFAULT_TYPE =
   /^(?:text\/plain|application\/(?:octet-stream|json|x-www-form-urlencoded))(?: *; *charset=[^;]*)?$/i;
-/** A number, a null, or a word, which may be a misspelt boolean. */
-const SCALAR = /^[ \t\r\n]*(?:(?:[a-z]+|~|[-+.\de]+|0x[\da-f]+|[-+]?\.(?:inf|nan))[ \t\r\n]*)?$/i;
+/** A number, a null, or words, which may be a misspelt boolean. */
+const SCALAR =
+  /^[ \t\r\n]*(?:(?:[a-z"'!,; ]+|~|[-+.\de]+|0x[\da-f]+|[-+]?\.(?:inf|nan))[ \t\r\n]*)?$/i;
 const BLANKS: ReadonlySet<number> = new Set([0x20, 0x09, 0x0d, 0x0a]);
 const OPENING_BRACKET = 0x5b;
 

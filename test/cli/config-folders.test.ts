@@ -107,11 +107,11 @@ test.each<[pattern: string, file: string]>([
   ['secrets.yaml', 'prod/secrets.yaml'],
   ['secrets.yaml', 'prod/web/secrets.yaml'],
   ['./prod/secrets.yaml', 'prod/secrets.yaml'],
-  ['*.yml', 'prod/api.yml'],
+  ['api.*', 'prod/api.yml'],
   ['*.pem', 'prod/web/key.pem'],
   ['dev/', 'dev/deep/web.yaml'],
-  ['.env', 'prod/.env'],
-  ['.env.*', 'prod/.env.local'],
+  ['prod/.env', 'prod/.env'],
+  ['.env.cron', 'prod/.env.cron'],
 ])('--exclude %s neither writes nor prunes %s, present or not', async (pattern, file) => {
   const setting = file.includes('.env') ? 'A=' : 'a: ';
   await applied({ ...KEPT, [file]: `${setting}1` });
@@ -124,6 +124,56 @@ test.each<[pattern: string, file: string]>([
     expect(said.includes('matches nothing')).toBe(!(file in other));
     expect(await stored()).toEqual(before);
   }
+});
+
+test.each([
+  ['.*', '.env.cron'],
+  ['.env', 'prod/.env'],
+  ['*.json', 'api.json'],
+])('--exclude %s spares the keys of %s only while it is there', async (pattern, file) => {
+  const files = { ...KEPT, [file]: file.includes('.env') ? 'A=1' : '{"A":1}' };
+  await applied({ ...files, 'web.yaml': 'port: 1' });
+  expect(await applied(files, { exclude: [pattern] })).toMatch(/remove\tp\/web\/port.*1 removed/s);
+  await applied(KEPT, { exclude: [pattern] });
+  expect(await stored()).toEqual({ 'prod/web/port': '1' });
+});
+
+test('a pattern that names a file spares its keys also beside a wider one', async () => {
+  await store.put('p/secrets/a', 'kept');
+  await applied(KEPT, { exclude: ['*.json', 'secrets.json'] });
+  expect(await stored()).toHaveProperty(['secrets/a']);
+});
+
+test('names and types follow from the files alone', async () => {
+  await applied({ 'web.yaml': 'db: {host: a}\ndebug: false\nport: 1\nn: 1' });
+  await applied({ 'web.env': 'db_host=b\ndebug=verbose\nport=1', 'web/n': '1' });
+  const { items } = await store.kv.range({ prefix: 'p/' });
+  expect(items.map(({ contentType, key }) => [key, contentType])).toEqual(
+    ['db_host', 'debug', 'n', 'port'].map((name) => [
+      `p/web/${name}`,
+      expect.not.stringContaining('synod'),
+    ]),
+  );
+});
+
+test('samples and local overrides of .env are skipped', async () => {
+  const files = {
+    '.env': 'A=1',
+    '.env.example': 'A=',
+    'a/.env.local': 'A=2',
+    '.env.b.local': 'A=3',
+  };
+  expect((await applied(files)).match(/skipped: /g)).toHaveLength(3);
+  expect(await stored()).toEqual({ A: '1' });
+});
+
+test('what render would not give back is said once, with its place', async () => {
+  const text = 'a: 1\nprometheus.io/scrape: true\nres: {}\nlist: [{}, {a/b: 1}]';
+  const said = await applied({ 'a.yaml': text, 'b.yaml': text });
+  expect(said.match(/Warning.*\n.*--verbatim/g)).toEqual([
+    expect.stringContaining('a.yaml, line 2: a name with "/"'),
+    expect.stringContaining('a.yaml, line 3: {} gives no key'),
+  ]);
 });
 
 test('--exclude works without --expand, and "!" takes a file back in', async () => {

@@ -5,7 +5,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import type { Entry } from '../../src/cli/config/entry.ts';
-import { byName, variablesOf } from '../../src/cli/config/names.ts';
+import { asOneTree, byName, variablesOf } from '../../src/cli/config/names.ts';
 import { readSource } from '../../src/cli/config/source.ts';
 import { jsonEntries, yamlEntries } from '../../src/cli/config/tree-reader.ts';
 import { jsonText, yamlText } from '../../src/cli/config/tree-writer.ts';
@@ -47,6 +47,13 @@ function readOf(values: Readonly<Record<string, string>>) {
   return { revision: 1, prefixes: [{ prefix: 'p/', items }] };
 }
 
+const onLoss = (_: number, problem: string): never => expect.unreachable(problem);
+
+const overlaid = (...layers: Readonly<Record<string, string>>[]): unknown => {
+  const prefixes = layers.flatMap((values) => readOf(values).prefixes);
+  return JSON.parse(jsonText(asOneTree({ revision: 1, prefixes })));
+};
+
 test('any names and values survive JSON and YAML', () => {
   const name = fc.oneof(
     anyText,
@@ -56,12 +63,26 @@ test('any names and values survive JSON and YAML', () => {
     fc.property(fc.array(fc.tuple(name, anyText)), (pairs) => {
       const values = new Map(pairs);
       const items = byName(readOf(Object.fromEntries(values)));
-      expect(mapOf(jsonEntries(jsonText(items)))).toEqual(values);
+      expect(mapOf(jsonEntries(jsonText(items), undefined, onLoss))).toEqual(values);
       expect(mapOf(yamlEntries(yamlText(items)))).toEqual(values);
       expect(parse(yamlText(items))).toEqual(JSON.parse(jsonText(items)));
     }),
     { numRuns: 300 },
   );
+});
+
+test("a later prefix's value replaces a whole object, and its object a value", () => {
+  const defaults = { 'db/host': 'a', 'db/pool/size': '1', dbs: 'b' };
+  expect(overlaid(defaults, { db: 'x' })).toEqual({ db: 'x', dbs: 'b' });
+  expect(overlaid(defaults, { db: 'x' }, { 'db/h/i': 'c' })).toEqual({
+    db: { h: { i: 'c' } },
+    dbs: 'b',
+  });
+  expect(overlaid(defaults, { 'db/pool': 'x' })).toEqual({
+    db: { host: 'a', pool: 'x' },
+    dbs: 'b',
+  });
+  expect(overlaid({}, { db: 'x', 'db/h': 'y' })).toEqual({ db: 'x', 'db/h': 'y' });
 });
 
 test.for([
@@ -120,7 +141,9 @@ test.for([
   ['a.yaml', 'a: 1\n---\nb: 2', 'line 3: a second document'],
   ['a.yaml', 'a: 1\nb: !Ref c', 'line 2: the tag !Ref is not supported'],
   ['a.yaml', 'a: &a\n  b: *a', 'line 2: this alias is inside its own anchor'],
-  ['a.yaml', '- a', 'line 1: expected an object'],
+  ['a.yaml', '- a', 'line 1: the top level is a list'],
+  ['a.json', '[1]', 'line 1: the top level is a list'],
+  ['a.yaml', 'a', 'line 1: expected an object'],
   [
     'a.ndjson',
     '{"key":"p/a","value":""}\n{"key":"p/a","value":""}',

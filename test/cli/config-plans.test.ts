@@ -91,3 +91,40 @@ test('a terminal gets a few keys of each kind of change, and a pipe all', async 
   writeFileSync(file, Array.from({ length: 50 }, (_, at) => `k${at}: b\n`).join(''));
   expect((await applied()).match(/change\tapp/g)).toHaveLength(50);
 });
+
+test.each([
+  ['db: x', 'db: {h: 1}'],
+  ['db: {h: {i: 1}}', 'db: x'],
+])('%s becomes %s only with --prune', async (before, after) => {
+  writeFileSync(file, before);
+  await applied();
+  writeFileSync(file, after);
+  for (const command of [diffed, applied])
+    expect(await command({ prune: false })).toMatch(/^1: .*line 1: .*an object.*--prune/s);
+  expect(await applied()).toMatch(/^0: .*1 removed/s);
+});
+
+test('a source may have both a value and names below it', async () => {
+  await store.put('app/db', 'x');
+  writeFileSync(file, 'db: x\ndb/h: 1');
+  expect(await applied({ prune: false })).toMatch(/^0: add/);
+});
+
+test.each([
+  ['has 3000000 bytes', `A=${'x'.repeat(3_000_000)}`],
+  ['must have 1 to', `${'A'.repeat(9_000)}=1`],
+  ['is a boolean', 'debug=verbose'],
+])('diff and apply refuse a key that %s, with its place', async (problem, line) => {
+  writeFileSync(file, 'debug: false');
+  await applied();
+  writeFileSync(file, `\n${line}`);
+  for (const command of [diffed, applied])
+    expect(await command({ format: 'env' })).toMatch(
+      new RegExp(`^1: .*app.yaml, line 2: .*${problem}`),
+    );
+});
+
+test('diff says when apply needs --batches', async () => {
+  writeFileSync(file, Array.from({ length: 5_001 }, (_, at) => `k${at}=a\n`).join(''));
+  expect(await diffed({ format: 'env' })).toMatch(/^9: .*--batches/s);
+});

@@ -129,7 +129,8 @@ test.for([
   ['a.yaml', 'more than 400,000 YAML tokens', `a: '${"''".repeat(400_000)}'`],
   ['a.yaml', 'more than 400,000 YAML tokens', '---\n'.repeat(40_000)],
   ['a.yaml', 'more than 400,000 YAML tokens', `a: [${'{},'.repeat(80_000)}]`],
-  ...['a.yaml', 'a.json', '.env'].map((name) => [name, 'than 5 MiB', ' '.repeat(5 * 2 ** 20 + 1)]),
+  ...['a.yaml', '.env'].map((name) => [name, 'than 5 MiB', ' '.repeat(5 * 2 ** 20 + 1)]),
+  ['a.json', 'than 16 MiB', ' '.repeat(16 * 2 ** 20 + 1)],
 ])('%s is refused: %s', async ([name = '', problem, text = '']) => {
   const reading = read(name, text);
   await expect(reading).rejects.toThrow(problem);
@@ -141,9 +142,13 @@ test.for(['a.json', 'a.yaml'])('%s may be nested 500 levels deep', async (name) 
   expect(await read(name, text)).toEqual({ [`${'a/'.repeat(499)}a`]: '1' });
 });
 
+test('JSON may be larger than YAML', async () => {
+  expect(await read('a.json', `{"a":1${' '.repeat(6_000_000)}}`)).toEqual({ a: '1' });
+});
+
 test('a .json file that looks like an export is settings only if --format says so', async () => {
   const one = '{"key":"a","value":"b","encoding":"utf8"}';
-  for (const text of [one, `${one}\r\n${one}`, `[${one}]`, '{"header":{"cluster_id":1}}'])
+  for (const text of [one, `${one}\r\n${one}`, '{"header":{"cluster_id":1}}'])
     await expect(read('a.json', text)).rejects.toThrow('a.json is named as JSON, but looks like');
   expect(await read('a.json', one, true)).toEqual({ key: '"a"', value: '"b"', encoding: '"utf8"' });
 });

@@ -17,6 +17,9 @@ test.each([
   'false',
   'False\r\n',
   'maybe',
+  'not now',
+  'false ',
+  '"false "',
   '',
   '~',
   ' -1.10e+3 ',
@@ -29,9 +32,8 @@ test.each([
   expect(typeAfter('application/json', text)).toBe('text/plain');
 });
 
-test.each(['two words', '"false"', '{}', '30s', 'http://proxy', '9'.repeat(65)])(
-  'a put of %s leaves a string',
-  (text) => expect(typeAfter(LITERAL_TYPE, text)).toBe('text/plain'),
+test.each(['{}', '30s', 'http://proxy', '9'.repeat(65)])('a put of %s leaves a string', (text) =>
+  expect(typeAfter(LITERAL_TYPE, text)).toBe('text/plain'),
 );
 
 test('only a default type gives way', () => {

@@ -10,7 +10,6 @@ import type { Call } from '../command-tree.ts';
 import { shownKey } from '../keys/key-argument.ts';
 import { sizeText } from '../../runtime/size-text.ts';
 import { amount, keyCount } from '../progress.ts';
-import { limitsOf } from '../revision-limits.ts';
 import type { Session } from '../session.ts';
 import {
   type Change,
@@ -33,7 +32,7 @@ export async function apply(call: Call<ApplyOptions>): Promise<void> {
   const { options, session } = call;
   const { isJson, out } = session;
   const note = noteOf(options);
-  const { changes, conflicts, counts } = await makePlan(call);
+  const { changes, conflicts, counts, limits } = await makePlan(call);
   if (conflicts.length > 0) {
     throw new CommandError(
       EXIT.conditionFailed,
@@ -41,8 +40,6 @@ export async function apply(call: Call<ApplyOptions>): Promise<void> {
       [...firstFew(conflicts.map(({ key }) => shownName(key))), ...WAYS_OUT],
     );
   }
-  const limits = await limitsOf(session);
-  refuseLargeValues(changes, limits.valueBytes);
   const batches = batchesOf(changes, limits);
   if (batches.length > 1 && options.batches !== true) {
     throw new CommandError(
@@ -109,16 +106,8 @@ function undoOf(revisions: readonly number[]): string {
     .join(' && ');
 }
 
-function refuseLargeValues(changes: readonly Change[], maxBytes: number): void {
-  for (const { after, key } of changes) {
-    if (after === undefined || after.value.length <= maxBytes) continue;
-    const text = `nothing was changed: "${printable(key.toString())}" has ${after.value.length} bytes; at most ${maxBytes} are allowed`;
-    throw new CommandError(EXIT.failed, text, ['leave it out, or raise limits.valueBytes']);
-  }
-}
-
 /** Each batch fits into one transaction, and so does its undo. */
-function batchesOf(
+export function batchesOf(
   changes: readonly Change[],
   limits: AtomicLimits,
 ): readonly (readonly Change[])[] {

@@ -7,6 +7,7 @@ import type { Call } from '../command-tree.ts';
 import { shownKey } from '../keys/key-argument.ts';
 import { refuseBeside } from '../option-pairs.ts';
 import { amount } from '../progress.ts';
+import { batchesOf } from './apply.ts';
 import { type Change, keyJson, makePlan, type PlanOptions, WAYS_OUT } from './plan.ts';
 import { typeNameOf } from './typed-value.ts';
 
@@ -25,7 +26,7 @@ export async function diff(call: Call<DiffOptions>): Promise<number> {
   // Some CI systems give their jobs a terminal. A new value is hidden too: it may be mostly the old.
   const isWatched = out.isTerminal && !process.env['CI'];
   const showsValues = options.showValues ?? (isWatched && options.brief !== true);
-  const { changes, conflicts, counts, revision } = await makePlan(call);
+  const { changes, conflicts, counts, limits, revision } = await makePlan(call);
   const show = (change: Change, action: string, why?: string): void => {
     const key = keyJson(change.key);
     const lines = showsValues ? linesOf(change) : undefined;
@@ -51,6 +52,8 @@ export async function diff(call: Call<DiffOptions>): Promise<number> {
   }
   if (conflicts.length > 0)
     out.note(`"apply" writes nothing while there is a conflict: ${WAYS_OUT.join('\n  ')}`);
+  if (batchesOf(changes, limits).length > 1)
+    out.note('This is too much for one revision, so "apply" refuses it without:  --batches');
   return differs ? EXIT.differs : EXIT.done;
 }
 

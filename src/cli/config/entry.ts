@@ -10,6 +10,9 @@ export interface Entry {
   readonly line: number;
 }
 
+/** Is told what `render` will not give back as it is in the file. */
+export type OnLoss = (line: number, problem: string) => void;
+
 export function refusedAt(
   line: number,
   problem: string,

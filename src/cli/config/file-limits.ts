@@ -3,8 +3,8 @@ import { CommandError, EXIT } from '../../process/exit-status.ts';
 import { fileName, refusedAt } from './entry.ts';
 
 export const MIB = 1024 * 1024;
-/** One revision takes 3 MiB. The parsers need up to 32 bytes of memory for a character. */
-export const MAX_FILE_BYTES = 5 * MIB;
+/** One revision takes 3 MiB. The parsers of YAML and `.env` need up to 32 bytes of memory for a character. */
+export const MAX_FILE_BYTES = { json: 16 * MIB, yaml: 5 * MIB, env: 5 * MIB } as const;
 export const SPLIT = 'split it into several files';
 export const IN_PARTS = 'apply its subfolders one by one, or use --exclude';
 

@@ -15,6 +15,11 @@ export function formatOfName(file: string): FileFormat | undefined {
   return NAMES.find(([pattern]) => pattern.test(path.basename(file)))?.[1];
 }
 
+/** A sample, or the overrides of one machine. `--expand` skips it. */
+export function isUnsharedEnv(file: string): boolean {
+  return /(?:^|\/)\.env(?:\.[^/]*)?\.(?:example|sample|template|dist|local)$/i.test(file);
+}
+
 /** Where `--expand` puts a file's keys: `a/web.yaml` and `a/.env.web` in `a/web/`, `a/.env` in `a/`. */
 export function baseOf(file: string): string {
   const folder = foldersAbove(file).at(-1) ?? '';

@@ -2,7 +2,7 @@
 import { printParseErrorCode, visit } from 'jsonc-parser';
 import { repeated } from './entry.ts';
 import { checkDepth, Tally } from './file-limits.ts';
-import { type Fields, type List, malformed, type Value } from './tree.ts';
+import { type Fields, type List, listAtTop, malformed, type Value } from './tree.ts';
 
 export function jsonTree(text: string): Value | undefined {
   const top: List = { type: 'list', items: [], line: 1 };
@@ -12,6 +12,11 @@ export function jsonTree(text: string): Value | undefined {
   const add = (value: Value): void => {
     tally.add(value.line);
     const parent = open.at(-1) ?? top;
+    if (parent === top && value.type === 'list')
+      throw listAtTop(
+        value.line,
+        'if it is an export of Consul, give it by itself:  --format export',
+      );
     if (parent.type === 'list') parent.items.push(value);
     else {
       const first = parent.fields.get(name);

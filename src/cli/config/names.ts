@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import type { Item } from '../../client/item.ts';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
 import { printable } from '../../process/terminal-text.ts';
+import { foldersAbove } from './formats.ts';
 import type { PrefixesRead } from './prefixes.ts';
 
 export interface VariableOptions {
@@ -56,6 +57,26 @@ export function byName({ prefixes }: PrefixesRead): ReadonlyMap<string, Item> {
     }
   }
   return named;
+}
+
+/** As `byName`, but a later prefix's `db` also replaces an earlier `db/host`, and the other way round. */
+export function asOneTree(read: PrefixesRead): ReadonlyMap<string, Item> {
+  const [first, ...later] = read.prefixes.map((one) => byName({ ...read, prefixes: [one] }));
+  return later.reduce((earlier, own) => {
+    const clashes = clashesWith(own.keys());
+    return new Map([...earlier].filter(([name]) => clashes(name) === undefined).concat([...own]));
+  }, first ?? new Map<string, Item>());
+}
+
+/** Finds one of `names` that is above or below a name. No tree has room for both. */
+export function clashesWith(names: Iterable<string>): (name: string) => string | undefined {
+  const [values, folders] = [new Map<string, string>(), new Map<string, string>()];
+  for (const name of names) {
+    values.set(`${name}/`, name);
+    for (const folder of foldersAbove(name)) folders.set(folder, name);
+  }
+  return (name) =>
+    folders.get(`${name}/`) ?? values.get(foldersAbove(name).find((one) => values.has(one)) ?? '');
 }
 
 export function textOf(item: Item): string {

@@ -1,5 +1,6 @@
 /** Compares a source with its prefix. `synod diff` shows the result, and `synod apply` writes it. */
 import { isUtf8 } from 'node:buffer';
+import type { AtomicLimits } from '../../client/atomic-limits.ts';
 import type { Item } from '../../client/item.ts';
 import { MAX_KEY_BYTES } from '../../kv/key.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
@@ -11,11 +12,12 @@ import { refuseBeside } from '../option-pairs.ts';
 import { amount } from '../progress.ts';
 import { limitsOf } from '../revision-limits.ts';
 import type { Session } from '../session.ts';
+import { clashesWith } from './names.ts';
 import { readPrefixes } from './prefixes.ts';
 import { readSource, type SourceOptions } from './source.ts';
 import { withStoredNames } from './stored-names.ts';
-import { withType } from './typed-value.ts';
-import type { Wanted } from './wanted.ts';
+import { fitsItsType, withType } from './typed-value.ts';
+import { placeOf, type Wanted } from './wanted.ts';
 
 export interface PlanOptions extends SourceOptions {
   readonly all?: boolean;
@@ -33,6 +35,7 @@ export interface Change {
 
 export interface Plan {
   readonly revision: number;
+  readonly limits: AtomicLimits;
   readonly changes: readonly Change[];
   /** What the source wants, but must not write, because the stored key expires. */
   readonly conflicts: readonly Change[];
@@ -53,6 +56,7 @@ export async function makePlan({
   session,
 }: Call<PlanOptions>): Promise<Plan> {
   refuseBeside(given, 'all', ['prefix']);
+  refuseBeside(given, 'expand', ['upper']);
   const options = given.all === true ? { ...given, prefix: '' } : given;
   const { prune = false } = options;
   if (prune && options.prefix === undefined)
@@ -78,13 +82,14 @@ export async function makePlan({
   let unchanged = 0;
   // A key that was right at that revision may have been given a TTL since.
   const latest = at === undefined ? undefined : await expiringItems(session, source.prefix);
-  const hasTypes = source.keys.some(({ isLiteral }) => isLiteral) && (await keepsTypes(session));
+  const limits = await limitsOf(session);
+  const hasTypes = source.keys.some(({ isLiteral }) => isLiteral) && keepsTypes(limits, session);
   for (const wanted of withStoredNames(source.keys, items, options.upper === true, session.out)) {
     const { key } = wanted;
     if (key.length === 0 || key.length > MAX_KEY_BYTES)
       throw new CommandError(
         EXIT.failed,
-        `the key "${printable(key.toString('utf8', 0, 100))}" must have 1 to ${MAX_KEY_BYTES} bytes`,
+        `${placeOf(wanted)}: the key "${printable(key.toString('utf8', 0, 100))}" must have 1 to ${MAX_KEY_BYTES} bytes`,
       );
     const before = others.get(idOf(key));
     others.delete(idOf(key));
@@ -109,6 +114,9 @@ export async function makePlan({
       else if (reason === 'excluded') excluded.push(key);
     }
   }
+  for (const change of changes) checkValue(change, limits.valueBytes);
+  for (const { action, key } of changes) if (action === 'remove') others.delete(idOf(key));
+  refuseClashes(changes, others.values(), prune);
   for (const key of firstFew(excluded.map(shownName)))
     session.out.note(`not pruned, because of --exclude: ${key}`);
   for (const key of firstFew(leased.map(shownName)))
@@ -117,6 +125,7 @@ export async function makePlan({
     changes.filter((one) => one.action === action).length;
   return {
     revision,
+    limits,
     changes: changes.toSorted((a, b) => a.key.compare(b.key)),
     conflicts,
     counts: {
@@ -129,9 +138,47 @@ export async function makePlan({
   };
 }
 
+function refused(wanted: Wanted, problem: string, ...hints: readonly string[]): CommandError {
+  const text = `nothing was changed: ${placeOf(wanted)}: "${shownName(wanted.key)}" ${problem}`;
+  return new CommandError(EXIT.failed, text, hints);
+}
+
+function checkValue({ after, before }: Change, maxBytes: number): void {
+  if (after === undefined) return;
+  const { contentType = before?.contentType ?? '', value } = after;
+  if (value.length > maxBytes)
+    throw refused(
+      after,
+      `has ${value.length} bytes; at most ${maxBytes} are allowed`,
+      'leave it out, or raise limits.valueBytes',
+    );
+  if (!fitsItsType({ contentType, text: value.toString() }))
+    throw refused(
+      after,
+      'is a boolean, but this value is neither true nor false',
+      'write true or false, or first make it a string:  synod put KEY VALUE --type text/plain',
+    );
+}
+
+/** A new `db/host` beside an old `db` is no tree. An export or a `.env` file need not be one. */
+function refuseClashes(changes: readonly Change[], staying: Iterable<Item>, prunes: boolean): void {
+  const clashes = clashesWith(Array.from(staying, ({ key }) => key));
+  for (const { action, after } of changes) {
+    if (action !== 'add' || after?.file === undefined || after.envPrefix !== undefined) continue;
+    const other = clashes(after.key.toString());
+    if (other !== undefined)
+      throw refused(
+        after,
+        `and the stored key "${printable(other)}" would make one name both a value and an object`,
+        ...(prunes ? [] : ['to delete all keys that the source lacks:  --prune']),
+        'to delete the stored key first:  synod del KEY',
+      );
+  }
+}
+
 /** Until an upgrade is finished, the next put would make a string of a typed key without a word. */
-async function keepsTypes(session: Session): Promise<boolean> {
-  if ((await limitsOf(session)).keepsTypes) return true;
+function keepsTypes(limits: AtomicLimits, session: Session): boolean {
+  if (limits.keepsTypes) return true;
   session.out.note(
     'Warning: booleans, numbers, null and lists are stored as strings until the cluster is upgraded. Apply again after:  synod upgrade finish',
   );

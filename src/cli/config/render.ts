@@ -12,7 +12,7 @@ import { envText } from './env-writer.ts';
 import { MAX_DEPTH } from './file-limits.ts';
 import { Follower, type FollowOptions } from './follower.ts';
 import { formatOfName } from './formats.ts';
-import { byName, byVariable, unusable } from './names.ts';
+import { asOneTree, byVariable, unusable } from './names.ts';
 import { type Content, OutputPath } from './output-path.ts';
 import type { PrefixesRead } from './prefixes.ts';
 import { jsonText, yamlText } from './tree-writer.ts';
@@ -181,7 +181,7 @@ function givenVariables(words: readonly string[]): ReadonlyMap<string, string> {
 
 /** For the formats in which each `/` opens a level. */
 function nested(read: PrefixesRead): ReadonlyMap<string, Item> {
-  const named = byName(read);
+  const named = asOneTree(read);
   for (const [name, item] of named)
     if (name.length > MAX_DEPTH && name.split('/').length > MAX_DEPTH)
       throw unusable(item, `is more than ${MAX_DEPTH} levels deep`, 'delete or rename it');

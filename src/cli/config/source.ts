@@ -6,9 +6,9 @@ import { ImportFile } from '../keys/import-file.ts';
 import type { Output } from '../output.ts';
 import { fileName, inFile, refusedAt } from './entry.ts';
 import { type FolderOptions, folderSource } from './folder-source.ts';
-import { type FileFormat, formatOfName } from './formats.ts';
+import { type FileFormat, formatOfName, type SettingsFormat } from './formats.ts';
 import { checkPrefix } from './prefixes.ts';
-import { checkFileSize, fileEntries } from './settings-file.ts';
+import { checkFileSize, fileEntries, lossWarnings } from './settings-file.ts';
 import { type Source, type Wanted, wantedOf } from './wanted.ts';
 
 export interface SourceOptions extends FolderOptions {
@@ -43,18 +43,30 @@ export async function readSource(
     return inExport(input, options, out).catch((error: unknown) => {
       throw inFile(name, error);
     });
-  const bytes = await limited(input, name);
-  const entries = await fileEntries(name, named, bytes, options.format !== undefined);
+  const bytes = await limited(input, name, named);
+  const isStated = options.format !== undefined;
+  const entries = await fileEntries(
+    name,
+    named,
+    bytes,
+    isStated,
+    undefined,
+    lossWarnings(out)(name),
+  );
   const prefix = prefixOf(options);
-  return { prefix, keys: entries.map((entry) => wantedOf(prefix, named, entry)) };
+  return { prefix, keys: entries.map((entry) => wantedOf(name, prefix, named, entry)) };
 }
 
 /** A pipe has no size to ask for, so this counts while it reads. */
-async function limited(input: AsyncIterable<Buffer>, name: string): Promise<Buffer> {
+async function limited(
+  input: AsyncIterable<Buffer>,
+  name: string,
+  format: SettingsFormat,
+): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of input) {
-    checkFileSize(name, (bytes += chunk.length));
+    checkFileSize(name, format, (bytes += chunk.length));
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);

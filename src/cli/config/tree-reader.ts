@@ -2,24 +2,33 @@
  * Reads JSON and YAML as keys. Nested names are joined with `/`. A value keeps the text that it has in
  * the file, and a list is one value, in JSON without spaces.
  */
-import { type Entry, refusedAt } from './entry.ts';
+import { type Entry, type OnLoss, refusedAt } from './entry.ts';
 import { checkDepth, type FolderTotals, Tally } from './file-limits.ts';
 import { jsonTree } from './json-tree.ts';
-import type { Fields, List, Value } from './tree.ts';
+import { type Fields, type List, listAtTop, type Value } from './tree.ts';
 import { literalJson } from './yaml-literal.ts';
 import { yamlTree } from './yaml-tree.ts';
 
-export function jsonEntries(text: string, totals?: FolderTotals): readonly Entry[] {
-  return entriesOf(jsonTree(text), new Tally(false, totals?.entries));
+export function jsonEntries(
+  text: string,
+  totals?: FolderTotals,
+  onLoss?: OnLoss,
+): readonly Entry[] {
+  return entriesOf(jsonTree(text), new Tally(false, totals?.entries), onLoss);
 }
 
-export function yamlEntries(text: string, totals?: FolderTotals): readonly Entry[] {
+export function yamlEntries(
+  text: string,
+  totals?: FolderTotals,
+  onLoss?: OnLoss,
+): readonly Entry[] {
   const { hasAliases, root } = yamlTree(text, totals);
-  return entriesOf(root, new Tally(hasAliases, totals?.entries));
+  return entriesOf(root, new Tally(hasAliases, totals?.entries), onLoss);
 }
 
-function entriesOf(root: Value | undefined, tally: Tally): readonly Entry[] {
+function entriesOf(root: Value | undefined, tally: Tally, onLoss?: OnLoss): readonly Entry[] {
   if (root === undefined) return [];
+  if (root.type === 'list') throw listAtTop(root.line);
   if (root.type !== 'object')
     throw refusedAt(root.line, 'expected an object with names and values');
   const entries: Entry[] = [];
@@ -27,7 +36,9 @@ function entriesOf(root: Value | undefined, tally: Tally): readonly Entry[] {
     for (const [own, { line, value }] of fields) {
       const [name, nameBytes] = [path + own, pathBytes + Buffer.byteLength(own)];
       checkDepth(depth, line);
+      if (isSplit(own, fields)) onLoss?.(line, 'a name with "/" is rendered as nested names');
       if (value.type === 'object') {
+        if (value.fields.size === 0) onLoss?.(line, '{} gives no key, so it is not rendered');
         tally.add(line, nameBytes - pathBytes);
         addAll(value, `${name}/`, nameBytes + 1, depth + 1);
         continue;
@@ -39,6 +50,12 @@ function entriesOf(root: Value | undefined, tally: Tally): readonly Entry[] {
   };
   addAll(root, '', 0, 1);
   return entries;
+}
+
+/** Beside a value `a`, the name `a/b` stays whole. Only then does `render` write such a name. */
+function isSplit(name: string, siblings: Fields['fields']): boolean {
+  const end = name.lastIndexOf('/');
+  return end >= 0 && (siblings.get(name.slice(0, end))?.value.type ?? 'object') === 'object';
 }
 
 function listJson(list: List, tally: Tally, line: number, outerDepth: number): string {

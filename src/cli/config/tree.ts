@@ -27,6 +27,18 @@ export interface Field {
 
 export type Value = Text | List | Fields;
 
+export const AS_ONE_VALUE =
+  'to store the file as one value, apply its folder, under --expand with:  --verbatim PATTERN';
+
+export function listAtTop(line: number, ...hints: readonly string[]): Error {
+  return refusedAt(
+    line,
+    'the top level is a list, which has no names for keys',
+    AS_ONE_VALUE,
+    ...hints,
+  );
+}
+
 export function malformed(text: string, line: number, problem: string): Error {
   const marker = text.search(/^<<<<<<< /m);
   return marker < 0

@@ -1,18 +1,19 @@
 /** The keys that there should be, as a source says. */
-import type { Entry } from './entry.ts';
+import { type Entry, fileName } from './entry.ts';
 import type { SettingsFormat } from './formats.ts';
 
 export interface Wanted {
   readonly key: Buffer;
   readonly value: Buffer;
-  /** In a JSON or YAML file: see `Entry`. */
+  /** See `Entry`. Absent if the key keeps the type that it has. */
   readonly isLiteral?: boolean | undefined;
-  /** In a `.env` file: the part of the key before the variable's name. */
+  /** In a `.env` file by itself: the part of the key before the variable's name. */
   readonly envPrefix?: string | undefined;
   readonly contentType?: string | undefined;
   /** In an export: the key had a lease or a TTL. */
   readonly expires?: boolean;
-  /** Where it is in a file. */
+  /** Where it is. Absent in an export. */
+  readonly file?: string;
   readonly line?: number;
 }
 
@@ -24,10 +25,16 @@ export interface Source {
 }
 
 export function wantedOf(
+  file: string,
   prefix: string,
   format: SettingsFormat,
   { isLiteral, line, name, text }: Entry,
 ): Wanted {
   const envPrefix = format === 'env' ? prefix : undefined;
-  return { key: Buffer.from(prefix + name), value: Buffer.from(text), isLiteral, envPrefix, line };
+  const [key, value] = [Buffer.from(prefix + name), Buffer.from(text)];
+  return { key, value, isLiteral, envPrefix, file, line };
+}
+
+export function placeOf({ file = 'the export', line }: Wanted): string {
+  return fileName(file) + (line === undefined ? '' : `, line ${line}`);
 }
