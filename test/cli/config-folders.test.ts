@@ -147,6 +147,7 @@ test('a pattern that names a file spares its keys also beside a wider one', asyn
 test('names and types follow from the files alone', async () => {
   await applied({ 'web.yaml': 'db: {host: a}\ndebug: false\nport: 1\nn: 1' });
   await applied({ 'web.env': 'db_host=b\ndebug=verbose\nport=1', 'web/n': '1' });
+  expect(await applied(KEPT, { upper: true })).toMatch(/^2: .*--upper has no effect with --expand/);
   const { items } = await store.kv.range({ prefix: 'p/' });
   expect(items.map(({ contentType, key }) => [key, contentType])).toEqual(
     ['db_host', 'debug', 'n', 'port'].map((name) => [

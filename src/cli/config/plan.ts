@@ -56,7 +56,7 @@ export async function makePlan({
   session,
 }: Call<PlanOptions>): Promise<Plan> {
   refuseBeside(given, 'all', ['prefix']);
-  refuseBeside(given, 'expand', ['upper']);
+  refuseBeside(given, 'upper', ['expand']);
   const options = given.all === true ? { ...given, prefix: '' } : given;
   const { prune = false } = options;
   if (prune && options.prefix === undefined)
