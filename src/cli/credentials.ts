@@ -2,7 +2,7 @@
  * Loads the CLI's access token and TLS certificates. The files are reloaded when they change, so a
  * long-running command survives credential rotation.
  */
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf } from '../runtime/errors.ts';
 import { type Fetch, fetchOf, transportOf } from '../client/transport.ts';
@@ -23,6 +23,9 @@ export interface Opened {
   /** Returns the TLS certificates and key as PEM, for connections that bypass the Synod client. */
   readonly tls: () => ReturnType<typeof readTlsFiles>;
 }
+
+/** The token file is missing or empty, as it is until an agent has written it. */
+export class NoTokenYet extends UsageError {}
 
 export class Credentials {
   readonly files: CredentialFiles;
@@ -136,8 +139,13 @@ function versionOf(files: readonly string[]): string {
 }
 
 function readToken(name: string, file: string): string {
-  const token = readNamed(name, file).trim();
-  if (token === '') throw new UsageError(`the token file ${file} is empty`);
+  let token: string;
+  try {
+    token = readNamed(name, file).trim();
+  } catch (error) {
+    throw existsSync(file) ? error : new NoTokenYet(messageOf(error));
+  }
+  if (token === '') throw new NoTokenYet(`the token file ${file} is empty`);
   // Validate the token early, or a private key passed by mistake could leak in a `fetch` error.
   if (!isToken(token)) {
     throw new UsageError(`${file} is not a token file: a token is ASCII without whitespace`);

@@ -25,7 +25,9 @@ function prefixOf(prefix: string, texts: Values, literals: Values = {}) {
 function filled(template: string, ...prefixes: PrefixesRead['prefixes']): string {
   const file = path.join(temporaryFolder(), 't');
   fs.writeFileSync(file, template);
-  const variables = new Map(Object.entries({ env: 'prod', debug: 'false', bad: 'a;b' }));
+  const variables = new Map(
+    Object.entries({ env: 'prod', debug: 'false', bad: 'a;b', r: '10.0', q: '9' }),
+  );
   const content = fillTemplates(file, { revision: 1, prefixes }, variables);
   return Buffer.isBuffer(content) ? content.toString() : '';
 }
@@ -56,6 +58,8 @@ test.for([
     '{% assign all = "p/s/" | list %}{% for s in all %}{% assign o = s.value | parse_json %}{{ s.name }}={{ o.n }},{% endfor %}',
     'b=1,c=9007199254740993,',
   ],
+  ['{% assign r = "r" | var %}{% assign q = "q" | var %}{% if r > q %}{{ r }}{% endif %}', '10.0'],
+  ['{% for i in (1..3) %}{% cycle "a", "b" %}{% cycle "g": 1, 2 %}{% endfor %}', 'a1b2a1'],
   ['{{ "./host" | key }} {{ "./s0" | key }} {{ "all/host" | key }}', 'own x shared'],
   ['{{ "./s/" | list | map: "key" | join }}', 'all/s/a p/s/b p/s/c'],
   ['{{ "./s/" | list | map: "name" | join }} {{ "./t/" | list | size }}', 'a b c 0'],
@@ -124,20 +128,60 @@ test.for(['false', 'True', 'null', '~', '3', '1.10', '-0', '9007199254740993', '
   'the literal %s is written as its text is',
   (value) => {
     const filters = ['raw', 'shell', 'escape', 'url_encode', 'match: ".*"', 'upcase | raw'].concat(
-      ['default: "x"', 'append: v', 'split: "." | first', 'plus: 1', 'strip'].map(
-        (one) => `${one} | raw`,
-      ),
+      ['append: v', 'split: "." | first', 'plus: 1', 'strip'].map((one) => `${one} | raw`),
     );
     const template = [
       ...filters.map((filter) => `{{ v | ${filter} }}`),
       value.includes('"') ? '' : '{{ v }} {% echo v %} {{ "a" | append: v }}',
       value === '~' || value === 'True' ? '' : '{{ v | parse_json | json }}',
+      value.includes('"') ? '' : '{% cycle v, 1 %}{% echo %}',
       `{% case v %}{% when '${value}' %}same{% endcase %}`,
       '{{ "p/" | list | map: "value" | uniq | join | raw }}',
     ].join('\n');
     expect(withLiteral(value, template)).toBe(withText(value, template));
   },
 );
+
+test.for([
+  ['false', 'false'],
+  ['0', '0'],
+  ['1.0', '1.0'],
+  ['[1]', '[1]'],
+  ['null', 'true'],
+  ['[]', 'true'],
+])('default treats %s alike in a key, a list and parsed JSON', ([value = '', text]) => {
+  const end = '| default: true | json }}';
+  expect([
+    withLiteral(value, `{{ v ${end}`),
+    withLiteral(`[${value}]`, `{{ v[0] ${end}`),
+    withText(`{"on":${value}}`, `{% assign i = v | parse_json %}{{ i.on ${end}`),
+  ]).toEqual([text, text, text]);
+});
+
+test.for(['sort', 'sort_natural'])('%s orders numbers by their size', (sort) => {
+  const list = '[null,"10",9007199254740993,0.5,10.0,9007199254740992,9.0,2]';
+  expect(withLiteral(list, `{{ v | ${sort} | json }}`)).toBe(
+    '[0.5,2,9.0,10.0,9007199254740992,9007199254740993,"10",null]',
+  );
+  const template = `{{ "p/" | list | ${sort}: "value" | map: "name" | join }}`;
+  expect(filled(template, prefixOf('p/', {}, { a: '10', b: '100', c: '9' }))).toBe('c a b');
+});
+
+const long = (template: string): string => withLiteral('9007199254740993', template);
+
+test('a long integer is exact, or the render fails', () => {
+  expect(long('{{ v | plus: 0 }} {{ v | times: 10 | minus: 1 }} {{ v | minus: v }}')).toBe(
+    '9007199254740993 90071992547409929 0',
+  );
+  for (const template of [
+    '{% if v == 9007199254740992 %}{% endif %}',
+    '{{ v | divided_by: 3 }}',
+    '{{ v | plus: 0.5 }}',
+    '{{ "p/" | list | sum: "value" }}',
+    '{{ 9007199254740993 }}',
+  ])
+    expect(() => long(template)).toThrow('would lose digits');
+});
 
 test('a string stays a string', () => {
   expect(withText('false', '{% if v %}{{ v | json }}{% endif %}')).toBe('"false"');
@@ -177,6 +221,12 @@ test.for([
   ['split', 'a'.repeat(2_000), '{{ v | replace: "a", v | split: "" | size }}', '1,000,000 items'],
   ['append', '40', '{% for i in (1..v) %}{% assign v = v | append: v %}{% endfor %}', 'characters'],
   ['text in a loop', '9999', `{% for i in (1..v) %}${'x'.repeat(9_999)}{% endfor %}`, 'characters'],
+  [
+    'a list in itself',
+    'x',
+    '{% assign a = v | split: "," %}{% for i in (1..40) %}{% assign a = a | push: a %}{% endfor %}',
+    '1,000,000 items',
+  ],
   ['a date', '%900000000d', '{{ 0 | date: v }}', 'characters'],
   ['deep JSON', '['.repeat(5_000) + ']'.repeat(5_000), '{{ v | parse_json }}', '500 levels'],
   ['an include', '', '{% include "t" %}', 'does a template include itself'],

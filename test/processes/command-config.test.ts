@@ -339,6 +339,30 @@ test('render says once that its token was revoked, and never overwrites its temp
   expect(read('t')).toContain('k/a');
 });
 
+test('render waits for its token file, and names only the prefix that it has lost', async () => {
+  const { putAll, read, run, shows, start, write } = open();
+  await putAll({ 'd1/a': '1', 'd2/a': '1' });
+  await run('access add narrowed --read keys:d1/ keys:d2/ --output issued');
+  write('t', '{{ "d1/a" | key }}');
+  const render = start(
+    'render --prefix d1/ --prefix d2/ --template t --to out --follow --token-file token',
+  );
+  await render.printed('stays as it is');
+  write('token', '');
+  await render.printed('is empty');
+  write('token', read('issued'));
+  await shows('out', '1');
+  await run('access change narrowed --read keys:d1/');
+  await putAll({ 'd1/a': '2' });
+  await render.printed('lost the right');
+  await run('access change narrowed --read keys:d1/ keys:d2/');
+  await shows('out', '2');
+  render.signal('SIGTERM');
+  expect((await render.ended).stderr.match(/cannot follow .*: the token has lost/g)).toEqual([
+    'cannot follow "d2/": the token has lost',
+  ]);
+});
+
 test('export, edit and import writes only the edit, and a live key keeps its lease', async () => {
   const { putAll, run, store, write } = open();
   const { revision } = await putAll({ 'i/colour': 'blue', 'i/same': 'x' });

@@ -110,6 +110,21 @@ test("a folder's ACL guards its versions, and its default ACL reaches new files"
   expect(readers('out/a')).toEqual([]);
 });
 
+test('closing a folder hides its version at once', async ({ skip }) => {
+  skip(...WITHOUT_ACLS);
+  const { cwd, run, sh } = await open();
+  await run('render --to out/ --mode 644');
+  const found = () =>
+    spawnSync('sh', ['-c', 'cat out/a; find . -type f -exec cat {} +'], {
+      cwd,
+      uid: STRANGER,
+      gid: STRANGER,
+    }).stdout.toString();
+  expect(found()).toBe('1');
+  sh('chmod 700 out');
+  expect(found()).toBe('');
+});
+
 test('where the rights cannot be kept, render refuses or says so', async ({ skip }) => {
   skip(...WITHOUT_ACLS);
   const { change, readers, run, sh, within } = await open();

@@ -67,12 +67,39 @@ test('what somebody has changed in a folder is set right', async () => {
   await render(to, OLD);
   fs.rmSync(path.join(to, 'a'));
   fs.writeFileSync(path.join(to, 'a'), 'edited');
-  fs.writeFileSync(path.join(to, 'd/foreign'), '');
   expect(await render(to, OLD)).toBe(true);
   expect(textsIn(to)).toEqual(OLD);
   fs.rmSync(fs.realpathSync(path.join(to, '..data')), { recursive: true });
   expect(await render(to, NEW)).toBe(true);
   expect(textsIn(to)).toEqual(NEW);
+});
+
+test('what render did not make stays, and is never overwritten', async () => {
+  const { to } = place('out');
+  await render(to, OLD);
+  const mine = { mine: 'm', 'e/mine': 'm', 'my/x': 'm' };
+  for (const folder of ['my', 'empty']) fs.mkdirSync(path.join(to, folder));
+  for (const name of Object.keys(mine)) fs.writeFileSync(path.join(to, name), 'm');
+  expect([await render(to, OLD), await render(to, NEW)]).toEqual([false, true]);
+  for (const name of ['mine', 'mine/a', 'my', 'e/mine'])
+    await expect(render(to, { [name]: '' })).rejects.toThrow('which is in its way');
+  expect(textsIn(to)).toEqual({ ...NEW, ...mine });
+  await render(to, { 'my/y': 'y' });
+  await render(to, {});
+  expect(textsIn(to)).toEqual(mine);
+  expect(fs.readdirSync(to).toSorted()).toEqual(['..data', 'e', 'empty', 'mine', 'my']);
+});
+
+test('a takeover keeps the files that are not rendered, and names them', async () => {
+  const { parent, to } = place('out');
+  fs.mkdirSync(path.join(parent, '.synod-0123abcd-out'));
+  fs.symlinkSync('.synod-0123abcd-out', to);
+  for (const name of ['a', 'mine']) fs.writeFileSync(path.join(to, name), '1');
+  const notes: string[] = [];
+  const note = (text: string) => void notes.push(text);
+  await new OutputPath(to, true, undefined).replace(filesOf({ a: '2' }), { note });
+  expect(textsIn(to)).toEqual({ a: '2', mine: '1' });
+  expect(notes).toContainEqual(expect.stringContaining('"mine" is not rendered, and stays'));
 });
 
 test('after a crash at any step, a folder has all of one version, and the next run cleans up', async () => {

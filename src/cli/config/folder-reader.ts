@@ -35,7 +35,8 @@ export function walkFolder(folder: string, isSkipped: Skip): Iterable<FolderFile
         );
       const real = entry.isSymbolicLink() ? realpathSync(file) : file;
       // A file of a rendered folder is a link to the same path in a version of that folder.
-      const isRendered = stat.isFile() && real.replace(/(?<=\/)\.synod-[\da-f]{8}-/, '') === file;
+      const isRendered =
+        stat.isFile() && real.replace(/\/\.synod-[\da-f]{8}-([^/]+)\/[\da-f]{32}/, '/$1') === file;
       const parts = path.relative(root, isRendered ? file : real).split(path.sep);
       if (
         parts[0] === '..' ||

@@ -27,8 +27,10 @@ export class FollowNotes {
     this.#stays = stays;
   }
 
-  failed(error: unknown): void {
-    this.#say('attempt', error, this.#prefixes);
+  async failed(error: unknown): Promise<void> {
+    const [, refused] =
+      error instanceof SynodError && error.status === 403 ? await this.#refusals() : [];
+    this.#say('attempt', error, refused?.length ? refused : this.#prefixes);
   }
 
   worked(): void {
@@ -46,9 +48,8 @@ export class FollowNotes {
       return;
     }
     this.#isProbing = true;
-    const refusals = await Promise.all(this.#prefixes.map((prefix) => this.#refusalOf(prefix)));
-    const refused = this.#prefixes.filter((_, at) => refusals[at] !== undefined);
-    const [refusal, error] = [refusals.find((one) => one !== undefined), staleError()];
+    const [refusal, refused] = await this.#refusals();
+    const error = staleError();
     if (refusal !== undefined) this.#say('mirrors', refusal, refused);
     // Once the token is accepted again, its mirrors need a moment.
     else if (error !== undefined && this.#said.mirrors === undefined)
@@ -57,6 +58,13 @@ export class FollowNotes {
       this.#isProbing = false;
       if (!this.#session.isClosed) void this.check(mirrors);
     }, PROBE_MS).unref();
+  }
+
+  /** The first refusal, and all prefixes that are refused. */
+  async #refusals(): Promise<readonly [SynodError | undefined, readonly string[]]> {
+    const refusals = await Promise.all(this.#prefixes.map((prefix) => this.#refusalOf(prefix)));
+    const refused = this.#prefixes.filter((_, at) => refusals[at] !== undefined);
+    return [refusals.find((one) => one !== undefined), refused];
   }
 
   /** A mirror waits for a new token before it reports a refusal, and blames the connection so long. */

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { SynodError } from '../../client/client.ts';
 import type { Item } from '../../client/item.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
+import { NoTokenYet } from '../credentials.ts';
 import { parseDuration, parseWait } from '../durations.ts';
 import { refuseBeside } from '../option-pairs.ts';
 import type { Session } from '../session.ts';
@@ -96,7 +97,7 @@ export class Follower {
         notes.worked();
         retryMs = Infinity;
       } catch (error) {
-        notes.failed(error);
+        await notes.failed(error);
         retryMs = retryMs === Infinity ? FIRST_RETRY_MS : Math.min(2 * retryMs, LAST_RETRY_MS);
       }
       const retryAtMs = performance.now() + retryMs;
@@ -123,7 +124,7 @@ export class Follower {
     });
   }
 
-  /** Waits for a cluster that is down. A wrong token or certificate is refused at once. */
+  /** Waits for a cluster that is down, and for a token. A wrong token or certificate is refused at once. */
   async #open(notes: FollowNotes): Promise<MirroredPrefixes> {
     const mirrored = new MirroredPrefixes(this.#session);
     const onStatus = (isCurrent: boolean): void => {
@@ -134,8 +135,9 @@ export class Follower {
       try {
         await mirrored.add(prefix, this.touch, onStatus);
       } catch (error) {
-        if (!(error instanceof SynodError && error.retryable)) throw error;
-        notes.failed(error);
+        const mayPass = error instanceof SynodError ? error.retryable : error instanceof NoTokenYet;
+        if (!mayPass) throw error;
+        await notes.failed(error);
         await sleep(FIRST_RETRY_MS);
       }
     }

@@ -3,12 +3,15 @@
  * each file is a link through `..data`, which leads to the current version beside the folder:
  *
  *     conf/a/b.yml -> ../..data/a/b.yml
- *     conf/..data  -> ../.synod-1f2e3d4c-conf
+ *     conf/..data  -> ../.synod-1f2e3d4c-conf/SECRET
+ *
+ * Others cannot list the hidden folder. So only those who may enter `conf` find the version.
  */
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { printable } from '../../process/terminal-text.ts';
 import { syncFolder } from '../../runtime/user-files.ts';
 import {
   type Drafts,
@@ -24,6 +27,9 @@ type Files = ReadonlyMap<string, Buffer>;
 
 export const CURRENT = '..data';
 const VERSION = /^\.synod-[\da-f]{8}-/;
+const SECRET = /\/[\da-f]{32}$/;
+const OWN_LINK = /^(?:\.\.\/)*(?:\.\.data|\.synod-[\da-f]{8}-[^/]+\/[\da-f]{32})\/(.*)$/s;
+const GROUP_WRITE = 0o020;
 /** With the setgid and sticky bits. */
 const FOLDER_BITS = 0o3777;
 /** How long the old version stays, for a program that has just followed a link to it. */
@@ -49,20 +55,19 @@ export class OutputFolder {
       (this.#current() !== undefined || fs.readdirSync(this.#path).length === 0);
     return isUsable
       ? undefined
-      : 'render did not make this, and would replace all of it. Name a new path, such as one inside it';
+      : 'render did not make this. Name a new path, such as one inside it';
   }
 
   /** Whether a `render` was cut short, or the folder is still a link, as version 0.8.0 made it. */
   get needsRepair(): boolean {
-    const current = this.#current();
-    return this.#linkedVersion() !== undefined || this.#versions().some((one) => one !== current);
+    return this.#linkedVersion() !== undefined || this.#oldVersions().length > 0;
   }
 
-  repair(drafts: Drafts): void {
+  repair(files: Files, drafts: Drafts): void {
     const linked = this.#linkedVersion();
     if (linked !== undefined) {
       // The linked version becomes the folder. No system call puts a folder in a link's place.
-      if (fs.existsSync(linked)) this.#takeOver(linked, drafts);
+      if (fs.existsSync(linked)) this.#takeOver(linked, files, drafts);
       fs.unlinkSync(this.#path);
     }
     const unnamed = this.#versions().find((version) => lstat(path.join(version, CURRENT)));
@@ -80,7 +85,7 @@ export class OutputFolder {
     if (current === undefined || this.#newMode() !== undefined) return false;
     const folders = foldersOf(files.keys());
     return (
-      treeOf(this.#path).size === files.size + folders.size - 1 &&
+      linksIn(this.#path).size === files.size &&
       [...files].every(([name, bytes]) => holds(path.join(this.#path, name), bytes)) &&
       [...folders].every((name) => rightsOf(this.#path, name) === rightsOf(current, name))
     );
@@ -92,22 +97,29 @@ export class OutputFolder {
     const root = fs.existsSync(this.#path) ? this.#path : path.join(drafts.work, 'folder');
     if (root !== this.#path) fs.mkdirSync(root, folderMode(OWNER_ONLY));
     const [before, mode] = [this.#current(), this.#newMode()];
+    refuseCollision(root, files, before);
     // From here on, the folder's mode says that of new files.
     if (before === undefined) this.#setMode(root, [''], mode);
     const changed = this.#writeDraft(root, files, drafts, mode);
     return async () => {
-      const version = this.#switch(root, drafts, changed);
+      this.#switch(root, drafts, changed);
       this.#setMode(root, [...foldersOf(files.keys())].toReversed(), mode);
       if (root !== this.#path) fs.renameSync(root, this.#path);
-      syncFolder(path.dirname(version));
+      syncFolder(path.dirname(this.#path));
       if (before !== undefined) await sleep(LINGER_MS);
       this.#removeOldVersions();
     };
   }
 
-  #takeOver(linked: string, drafts: Drafts): void {
-    const names = [...treeOf(linked)].filter(([, isFolder]) => !isFolder);
-    const files = new Map(names.map(([name]) => [name, fs.readFileSync(path.join(linked, name))]));
+  /** Nothing says who made a file there, so only those that are still rendered count as ours. */
+  #takeOver(linked: string, wanted: Files, drafts: Drafts): void {
+    const files = new Map<string, Buffer>();
+    for (const [name, isFolder] of treeOf(linked)) {
+      const file = path.join(linked, name);
+      if (wanted.has(name) && isFile(file)) files.set(name, fs.readFileSync(file));
+      else if (!isFolder)
+        drafts.notes.add(`"${printable(name)}" is not rendered, and stays. Delete it if it is old`);
+    }
     this.#switch(linked, drafts, this.#writeDraft(linked, files, drafts, undefined));
   }
 
@@ -162,14 +174,19 @@ export class OutputFolder {
    * No system call adds several names to a folder. So added files come first, and removed ones go
    * last, with links straight to their versions: no link dangles, and no version lacks a file.
    */
-  #switch(root: string, drafts: Drafts, changed: ReadonlySet<string>): string {
-    const name = `.synod-${randomBytes(4).toString('hex')}-${path.basename(this.#path)}`;
-    const [version, before] = [path.join(path.dirname(this.#path), name), this.#current()];
+  #switch(root: string, drafts: Drafts, changed: ReadonlySet<string>): void {
+    const [parent, like] = [path.dirname(this.#path), fs.statSync(root)];
+    const hidden = `.synod-${randomBytes(4).toString('hex')}-${path.basename(this.#path)}`;
+    const name = `${hidden}/${randomBytes(16).toString('hex')}`;
+    const [version, before] = [path.join(parent, name), this.#current()];
+    fs.mkdirSync(path.dirname(version), folderMode(OWNER_ONLY));
+    // Whoever may render next must be able to remove it.
+    drafts.permit(path.dirname(version), { like, mode: like.mode & GROUP_WRITE ? 0o771 : 0o711 });
     fs.renameSync(path.join(drafts.work, 'draft'), version);
-    syncFolder(path.dirname(version));
+    for (const folder of [path.dirname(version), parent]) syncFolder(folder);
     if (before === undefined)
       drafts.notes.add(
-        `its files are links to a folder beside it, so a container must mount ${path.dirname(version)}`,
+        `its files are links to a folder beside it, so a container must mount ${parent}`,
       );
     else {
       const [shown, next] = [treeOf(root), treeOf(version)];
@@ -181,34 +198,43 @@ export class OutputFolder {
         if (isFolder) makeFolder(root, one, version, drafts);
         else link(root, one, `../${name}`, drafts);
       }
-      for (const [one, isFolder] of shown)
-        if (!isFolder && next.get(one) !== false && isFile(path.join(before, one)))
-          link(root, one, `../${path.basename(before)}`, drafts);
+      for (const one of linksIn(root, shown))
+        if (next.get(one) !== false && isFile(path.join(before, one)))
+          link(root, one, path.relative(this.#path, before), drafts);
     }
     putLink(`../${name}`, path.join(root, CURRENT), drafts);
     syncFolder(root);
     this.#show(root, version, drafts, (one) => changed.has(one));
-    return version;
   }
 
   /** Makes the folder match its version. A link is renewed for those who watch only its name. */
   #show(root: string, version: string, drafts: Drafts, isNew: (name: string) => boolean): void {
     const [shown, wanted] = [treeOf(root), treeOf(version)];
+    const links = linksIn(root, shown);
+    const folders = foldersOf(links);
+    const isSpent = (folder: string): boolean =>
+      (folders.has(folder) || pathTo(folder).some((one) => wanted.get(one) === false)) &&
+      fs.readdirSync(path.join(root, folder)).length === 0;
     for (const [name, isFolder] of [...shown].toReversed())
-      if (wanted.get(name) !== isFolder) remove(path.join(root, name));
+      if (wanted.get(name) !== isFolder && (isFolder ? isSpent(name) : links.has(name)))
+        remove(path.join(root, name));
     for (const [name, isFolder] of wanted) {
       if (isFolder) makeFolder(root, name, version, drafts);
       else if (isNew(name) || targetOf(path.join(root, name)) !== way(name, CURRENT))
         link(root, name, CURRENT, drafts);
     }
     // Traefik reads subfolders, but watches only the top. So the last event is there.
-    putLink(`../${path.basename(version)}`, path.join(root, CURRENT), drafts);
+    putLink(path.relative(this.#path, version), path.join(root, CURRENT), drafts);
     for (const name of foldersOf(wanted.keys())) syncFolder(path.join(root, name));
   }
 
   #removeOldVersions(): void {
-    const current = this.#current();
-    for (const version of this.#versions()) if (version !== current) remove(version);
+    for (const version of this.#oldVersions()) remove(version);
+  }
+
+  #oldVersions(): string[] {
+    const current = this.#current()?.replace(SECRET, '');
+    return this.#versions().filter((one) => one !== current);
   }
 
   #versions(): string[] {
@@ -221,7 +247,9 @@ export class OutputFolder {
   }
 
   #current(): string | undefined {
-    return this.#version(targetOf(path.join(this.#path, CURRENT)).replace(/^\.\.\//, ''));
+    const target = targetOf(path.join(this.#path, CURRENT)).replace(/^\.\.\//, '');
+    const hidden = SECRET.test(target) ? this.#version(path.dirname(target)) : undefined;
+    return hidden && path.join(hidden, path.basename(target));
   }
 
   #linkedVersion(): string | undefined {
@@ -237,6 +265,29 @@ function treeOf(root: string, base = '', tree = new Map<string, boolean>()): Map
     if (entry.isDirectory()) treeOf(root, name, tree);
   }
   return tree;
+}
+
+/** The links that `render` has made. All other files in the folder are somebody else's. */
+function linksIn(root: string, tree = treeOf(root)): Set<string> {
+  const isOwn = (name: string) => OWN_LINK.exec(targetOf(path.join(root, name)))?.[1] === name;
+  return new Set([...tree.keys()].filter(isOwn));
+}
+
+/** A file in the place of a rendered one is an edit of that, and is replaced. */
+function refuseCollision(root: string, files: Files, current: string | undefined): void {
+  const [shown, folders] = [treeOf(root), foldersOf(files.keys())];
+  const links = linksIn(root, shown);
+  for (const [name, isFolder] of shown) {
+    if (isFolder || links.has(name)) continue;
+    if (files.has(name) && current !== undefined && isFile(path.join(current, name))) continue;
+    if (folders.has(name) || pathTo(name).some((one) => files.has(one)))
+      throw new Error(`render did not make "${printable(name)}", which is in its way. Move it`);
+  }
+}
+
+/** The folders above a path, and the path itself. */
+function pathTo(name: string): string[] {
+  return [...foldersOf([name]), name];
 }
 
 function folderOf(name: string): string {

@@ -101,7 +101,8 @@ export class OutputPath {
     try {
       if ([...files.keys()].some((name) => `${name}/`.startsWith(`${CURRENT}/`)))
         throw new Error(`render needs the name ${CURRENT} itself. Delete or rename that key`);
-      if (folder?.needsRepair) await this.#withDrafts(steps, (drafts) => folder.repair(drafts));
+      if (folder?.needsRepair)
+        await this.#withDrafts(steps, (drafts) => folder.repair(files, drafts));
       if (Buffer.isBuffer(content) ? this.#hasFile(content) : folder?.has(content)) return false;
       if (steps.check !== undefined) await this.#check(files, steps.check);
       await this.#withDrafts(steps, async (drafts) => {

@@ -2,6 +2,7 @@
  * Limits the work of one render, because values decide how often a loop runs and how long a text
  * gets. Work is counted and not timed, so a template passes or fails alike on every machine.
  */
+import { toValue } from 'liquidjs';
 import type { PrefixesRead } from '../prefixes.ts';
 
 const BASE_STEPS = 1_000_000;
@@ -15,6 +16,7 @@ const MAX_DEPTH = 200;
 
 export class Budget {
   readonly #maxSteps: number;
+  readonly #weights = new WeakMap<readonly unknown[], number>();
   #steps = 0;
   #depth = 0;
 
@@ -36,8 +38,22 @@ export class Budget {
 
   /** For a filter that goes through a text or a list. */
   read(value: unknown): void {
-    if (typeof value === 'string' || Array.isArray(value))
-      this.spend(value.length / CHARACTERS_PER_STEP);
+    if (typeof value === 'string') this.spend(value.length / CHARACTERS_PER_STEP);
+    else if (Array.isArray(value)) this.spend(this.weigh(value) / CHARACTERS_PER_STEP);
+  }
+
+  /** Counts the items of inner lists too: a list that is pushed onto itself doubles each time. */
+  weigh(list: readonly unknown[]): number {
+    let items = this.#weights.get(list);
+    if (items !== undefined) return items;
+    items = list.length;
+    for (const one of list) {
+      const inner: unknown = toValue(one);
+      if (Array.isArray(inner)) items += this.weigh(inner);
+    }
+    if (items > MAX_ITEMS) this.makeList(items);
+    this.#weights.set(list, items);
+    return items;
   }
 
   /** Before a list is made. */

@@ -2,9 +2,11 @@
 import {
   CaseTag,
   Context,
+  CycleTag,
   defaultOperators,
   type Emitter,
   evalToken,
+  type FilteredValueToken,
   type FilterImplOptions,
   filters,
   Liquid,
@@ -16,7 +18,8 @@ import {
 } from 'liquidjs';
 import { printable } from '../../../process/terminal-text.ts';
 import { type Budget, MAX_ITEMS } from './budget.ts';
-import { asText, jsonOf, Literal, parseJson } from './literal.ts';
+import { asText, exact, jsonOf, Literal, parseJson } from './literal.ts';
+import { ARITHMETIC, calculate, sortedBy } from './numbers.ts';
 import { Patterns } from './patterns.ts';
 
 type Handler = Extract<FilterImplOptions, (...args: never) => unknown>;
@@ -27,7 +30,7 @@ const RAW = /^(?:json|shell|escape|xml_escape|url_encode|match|raw)$/;
 const FOR_LISTS =
   /^(?:join|first|last|reverse|sort.*|size|map|sum|compact|concat|push|pop|(?:un)?shift|slice|(?:where|reject|group_by|has|find).*|uniq|sample|array_to.*)$/;
 /** These take the same time however long their text is. */
-const QUICK = /^(?:append|prepend|first|last|default)$/;
+const QUICK = /^(?:append|prepend|first|last)$/;
 const SPLITTING = /^(?:split|replace|remove)$/;
 const PARSED_CHARACTERS_PER_STEP = 4;
 /** For work that the budget does not see. */
@@ -50,14 +53,22 @@ export class Engine {
       lenientIf: true,
       renderLimit: RENDER_MS,
       outputEscape: (value: unknown) => this.#harmless(value),
-      operators: { ...defaultOperators, contains: this.#contains },
+      operators: {
+        ...defaultOperators,
+        contains: this.#contains,
+        '==': this.#equals,
+        '!=': (a: unknown, b: unknown, context: Context) => !this.#equals(a, b, context),
+      },
     });
     this.#liquid.registerTag('case', TypedCase);
     this.#liquid.registerTag('echo', TypedEcho);
+    this.#liquid.registerTag('cycle', TypedCycle);
     const patterns = new Patterns(budget);
     const all: Readonly<Record<string, FilterImplOptions>> = {
       ...filters,
       ...sources,
+      sort: sorter(false),
+      sort_natural: sorter(true),
       parse_json: (value: unknown) => {
         budget.spend(String(value).length / PARSED_CHARACTERS_PER_STEP);
         return parseJson(String(value));
@@ -97,21 +108,26 @@ export class Engine {
 
   #register(name: string, isSource: boolean, handler: Handler): void {
     const [budget, isForLists, isQuick] = [this.#budget, FOR_LISTS.test(name), QUICK.test(name)];
-    const [keepsTypes, splits] = [isForLists || name === 'default', SPLITTING.test(name)];
+    const [calculates, splits] = [ARITHMETIC.test(name), SPLITTING.test(name)];
     const run = (self: ThisParameterType<Handler>, given: unknown, args: unknown[]): unknown => {
-      // A stored `false` is a setting, which no default may replace.
-      if (name === 'default' && given instanceof Literal) return given;
-      let value = keepsTypes ? given : asText(given);
-      if (value instanceof Literal) value = value.toLiquid();
-      const rest = keepsTypes || isSource ? args : args.map(asText);
       budget.spend(1);
+      for (const one of [given, ...args]) exact(one);
+      if (name === 'default') return isUnset(given) ? args[0] : given;
+      let value = isForLists ? given : asText(given);
+      if (value instanceof Literal) value = value.toLiquid();
+      const rest = isForLists || isSource ? args : args.map(asText);
       if (!isQuick) budget.read(value);
       if (typeof value === 'string' && splits) value = splittable(value, name, rest[0], budget);
       this.#made = 0;
-      const result: unknown = handler.call(self, value, ...rest);
+      const started: unknown = calculates
+        ? calculate(name, [given, ...args], ([first, ...more]) =>
+            handler.call(self, first, ...more),
+          )
+        : handler.call(self, value, ...rest);
       this.#made = undefined;
+      const result: unknown = exact(toValueSync(started));
       if (typeof result === 'string') budget.checkText(result.length);
-      if (Array.isArray(result) && result.length > MAX_ITEMS) budget.makeList(result.length);
+      if (Array.isArray(result)) budget.weigh(result);
       if (Array.isArray(result) && !isForLists && result !== value) budget.makeList(result.length);
       else if (!isQuick && !isSource && result !== value) budget.read(result);
       return result;
@@ -139,12 +155,18 @@ export class Engine {
   }
 
   readonly #json = (value: unknown, space: unknown): string => {
-    const text = jsonOf(value, asText(space), (length) => {
+    const text = jsonOf(exact(value), asText(space), (length) => {
       this.#budget.checkText(length);
       this.#budget.spend(1);
     });
     this.#budget.read(text);
     return text;
+  };
+
+  readonly #equals = (a: unknown, b: unknown, context: Context): boolean => {
+    if (Array.isArray(a) && Array.isArray(b)) this.#budget.read(a);
+    if (a === b) exact(a);
+    return toValueSync(defaultOperators['==']?.(a, b, context)) === true;
   };
 
   /** A stored list contains its items, also by their text, and any piece of its JSON with a quote. */
@@ -163,7 +185,7 @@ export class Engine {
 
   /** Synod cannot know the syntax of the output, so it refuses quotes, semicolons and the like. */
   #harmless(given: unknown): string {
-    const value: unknown = given instanceof Literal ? String(given) : toValue(given);
+    const value: unknown = given instanceof Literal ? String(given) : exact(toValue(given));
     if (typeof value === 'object' && value !== null)
       throw new Error('this is a list or an object: loop over it, or end with "| json"');
     const text = typeof value === 'string' ? value : (JSON.stringify(value ?? undefined) ?? '');
@@ -178,6 +200,28 @@ export class Engine {
       `the value has "${printable(found)}", which could break out of its place: end with "| ${cure}"`,
     );
   }
+}
+
+/** `false` is a setting, which no default may replace. */
+function isUnset(given: unknown): boolean {
+  const value: unknown = toValue(given) ?? '';
+  return value === '' || (Array.isArray(value) && value.length === 0);
+}
+
+/** Liquid's `sort` would compare literals by their text. */
+function sorter(ignoresCase: boolean): Handler {
+  return function* (
+    list: unknown,
+    property?: string | number,
+  ): Generator<unknown, unknown[], unknown> {
+    const items: readonly unknown[] = Array.isArray(list) ? list : [list ?? []].flat();
+    const keys: unknown[] = [];
+    this.context.memoryLimit.use(items.length);
+    for (const item of items)
+      // oxlint-disable-next-line no-underscore-dangle -- the lookup that Liquid's own filters use
+      keys.push(property ? yield this.context._getFromScope(item, String(property), false) : item);
+    return sortedBy(items, keys, ignoresCase);
+  };
 }
 
 /** Liquid splits a text before it announces the pieces, and takes quadratic time for runs of spaces. */
@@ -211,11 +255,31 @@ class TypedCase extends CaseTag {
 
 /** Liquid's `echo` does so too, and would write nothing for `null`. */
 class TypedEcho extends Tag {
-  readonly #value = new Value(this.tokenizer.readFilteredValue(), this.liquid);
+  readonly #value =
+    this.token.args.trim() === ''
+      ? undefined
+      : new Value(this.tokenizer.readFilteredValue(), this.liquid);
 
   *render(context: Context, emitter: Emitter): Generator<unknown, void, unknown> {
-    const value = yield this.#value.value(context);
-    const isRaw = this.#value.filters.at(-1)?.raw === true;
-    emitter.write(isRaw ? value : this.liquid.options.outputEscape?.(value));
+    if (this.#value !== undefined) emitter.write(yield written(this.#value, context));
   }
+}
+
+/** And so does its `cycle`. */
+class TypedCycle extends CycleTag {
+  override *render(context: Context): Generator<unknown, unknown, unknown> {
+    const candidates: readonly FilteredValueToken[] = this['candidates'];
+    const group = yield evalToken(this['group'], context);
+    const name = JSON.stringify([group ?? candidates.map((one) => one.getText())]);
+    const turns: Record<string, number> = context.getRegister('cycle', {});
+    const turn = turns[name] ?? 0;
+    turns[name] = turn + 1 < candidates.length ? turn + 1 : 0;
+    const token = candidates[turn];
+    return token && (yield written(new Value(token, this.liquid), context));
+  }
+}
+
+function* written(source: Value, context: Context): Generator<unknown, unknown, unknown> {
+  const value = yield source.value(context);
+  return source.filters.at(-1)?.raw === true ? value : context.opts.outputEscape?.(value);
 }

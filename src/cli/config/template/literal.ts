@@ -7,8 +7,8 @@ import { type Comparable, Drop, toValue, toValueSync } from 'liquidjs';
 import { MAX_DEPTH } from '../file-limits.ts';
 
 const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*|[[\]{}]/g;
-const NUMBER = /^[+-]?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
-const INTEGER = /^[+-]?\d{1,1000}$/;
+export const NUMBER = /^[+-]?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
+export const INTEGER = /^[+-]?\d{1,1000}$/;
 
 /** A template can read every property of a `Drop`, so the fields are private. */
 export class Literal extends Drop implements Comparable {
@@ -78,17 +78,29 @@ export class Literal extends Drop implements Comparable {
   /** By size if both are numbers, and else by text. NaN if they have no order. */
   #order(other: unknown): number {
     const theirs = other instanceof Literal ? other.#json : other;
-    if (typeof theirs === 'number') return signOf(Number(this.#json), theirs);
+    if (typeof theirs === 'number') return orderOfFloats(Number(this.#json), theirs);
     if (typeof theirs !== 'string') return Number.NaN;
     if (INTEGER.test(this.#json) && INTEGER.test(theirs))
       return signOf(BigInt(this.#json), BigInt(theirs));
     if (NUMBER.test(this.#json) && NUMBER.test(theirs))
-      return signOf(Number(this.#json), Number(theirs));
+      return orderOfFloats(Number(this.#json), Number(theirs));
     return signOf(this.#text, String(other));
   }
 }
 
-function signOf<Value>(a: Value, b: Value): number {
+/** Throws for a number that may have been rounded to another integer. */
+export function exact<Value>(value: Value): Value {
+  if (typeof value !== 'number' || !(Math.abs(value) > Number.MAX_SAFE_INTEGER)) return value;
+  throw new Error(
+    `a number beyond ${Number.MAX_SAFE_INTEGER} would lose digits: write it as an integer in quotes, and use only plus, minus and times`,
+  );
+}
+
+function orderOfFloats(a: number, b: number): number {
+  return signOf(a === b ? exact(a) : a, b);
+}
+
+export function signOf<Value>(a: Value, b: Value): number {
   if (a === b) return 0;
   if (a < b) return -1;
   return a > b ? 1 : Number.NaN;
@@ -100,14 +112,14 @@ export function asText(value: unknown): unknown {
   return Array.isArray(value) ? value.map(asText) : value;
 }
 
-/** A number that JavaScript would write differently becomes a `Literal`. */
+/** A number that JavaScript would write differently, or calculate wrongly, becomes a `Literal`. */
 export function parseJson(text: string): unknown {
   let [depth, mark] = [0, ''];
   const parsed = parsedOrRefused(text);
   const marked = text.replaceAll(JSON_TOKEN, (token) => {
     if (token === '[' || token === '{') depth += 1;
     else if (token === ']' || token === '}') depth -= 1;
-    else if (!token.startsWith('"') && `${Number(token)}` !== token)
+    else if (!token.startsWith('"') && !isPlainNumber(token))
       return `"${(mark ||= randomUUID())}${token}"`;
     if (depth <= MAX_DEPTH) return token;
     throw new Error(`the value is nested more than ${MAX_DEPTH} levels deep`);
@@ -121,6 +133,10 @@ export function parseJson(text: string): unknown {
     if (!numbers.has(digits)) numbers.set(digits, new Literal(digits, digits));
     return numbers.get(digits);
   });
+}
+
+function isPlainNumber(token: string): boolean {
+  return `${Number(token)}` === token && Math.abs(Number(token)) <= Number.MAX_SAFE_INTEGER;
 }
 
 /** The parser's own message could quote a secret. */

@@ -17,6 +17,8 @@ import { Literal } from './literal.ts';
 
 type Variables = ReadonlyMap<string, string>;
 
+const TYPED = /^(?:true|false|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)$/;
+
 /** Throws for a mistake in the syntax of a template, or of one in a folder of them. */
 export function checkTemplates(place: string): void {
   parse(place, { revision: 0, prefixes: [] }, new Map());
@@ -57,7 +59,7 @@ function parse(place: string, read: PrefixesRead, variables: Variables) {
 
 function variableOf(variables: Variables, name: string, fallback: readonly unknown[]): unknown {
   const text = variables.get(name);
-  if (text === 'true' || text === 'false') return new Literal(text, text);
+  if (text !== undefined && TYPED.test(text)) return new Literal(text, text);
   if (text !== undefined || fallback.length > 0) return text ?? fallback[0];
   const shown = printable(name);
   throw new Error(`the variable "${shown}" is missing: add --var ${shown}=VALUE`);
