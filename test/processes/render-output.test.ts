@@ -42,6 +42,7 @@ async function open() {
     clientUrl,
     cwd,
     change,
+    remove: (name: string) => store.delete(prefix + name),
     start,
     run: (line: string, ...more: readonly string[]) => start(line, more).ended,
     sh: (line: string) => execFileSync('sh', ['-ec', line], { cwd, encoding: 'utf8' }),
@@ -123,6 +124,52 @@ test('closing a folder hides its version at once', async ({ skip }) => {
   expect(found()).toBe('1');
   sh('chmod 700 out');
   expect(found()).toBe('');
+});
+
+test('chmod reaches the version with the next render, or at once if it is named', async ({
+  skip,
+}) => {
+  skip(...WITHOUT_ACLS);
+  const { readers, run, sh } = await open();
+  const everybody = [OWNER, MEMBER, NAMED, STRANGER];
+  await run('render --to out/ --mode 644');
+  sh('chmod 700 out');
+  expect(readers('out/a')).toEqual(everybody);
+  await run('render --to out/');
+  expect(readers('out/a')).toEqual([]);
+  sh('chmod 755 out out/..data/');
+  expect(readers('out/a')).toEqual(everybody);
+});
+
+test.for([
+  ['', 'true'],
+  [', also after a render was cut short', 'mkdir .synod-0123abcd-out'],
+] as const)('a file that has replaced a link is not overwritten%s', async ([, leftover]) => {
+  const { change, run, sh } = await open();
+  await run('render --to out/');
+  sh(`sed -i s/1/mine/ out/a; ${leftover}`);
+  const refused = failure('render did not make "a", which is in its way');
+  expect(await run('render --to out/')).toMatchObject(refused);
+  await change();
+  expect(await run('render --to out/')).toMatchObject(refused);
+  expect(sh('cat out/a out/d/b')).toBe('mine1');
+  sh('rm out/a');
+  expect(await run('render --to out/')).toMatchObject(OK);
+  expect(sh('cat out/a out/d/b')).toBe('22');
+});
+
+test.for([
+  ['rm out/a', '1'],
+  ['rm out/a; echo mine > out/a', '1mine\n'],
+] as const)('the value of a deleted key leaves the disk after: %s', async ([commands, left]) => {
+  const { remove, run, sh } = await open();
+  await run('render --to out/');
+  sh(commands);
+  await remove('a');
+  expect((await run('render --to out/')).stdout).toContain('wrote');
+  expect(sh('ls out/..data/')).toBe('d\n');
+  expect(sh('find .synod-* out -type f -exec cat {} +')).toBe(left);
+  expect((await run('render --to out/')).stdout).toContain('unchanged');
 });
 
 test('where the rights cannot be kept, render refuses or says so', async ({ skip }) => {

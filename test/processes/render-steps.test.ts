@@ -65,7 +65,7 @@ test('a folder stays in place, and has one version beside it', async () => {
 test('what somebody has changed in a folder is set right', async () => {
   const { to } = place('out');
   await render(to, OLD);
-  fs.rmSync(path.join(to, 'a'));
+  fs.rmSync(path.join(to, 'd/b'));
   fs.writeFileSync(path.join(to, 'a'), 'edited');
   expect(await render(to, OLD)).toBe(true);
   expect(textsIn(to)).toEqual(OLD);

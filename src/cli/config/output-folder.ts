@@ -83,11 +83,15 @@ export class OutputFolder {
   has(files: Files): boolean {
     const current = this.#current();
     if (current === undefined || this.#newMode() !== undefined) return false;
-    const folders = foldersOf(files.keys());
+    const [folders, links] = [foldersOf(files.keys()), linksIn(this.#path)];
+    const isShown = (name: string, bytes: Buffer): boolean =>
+      links.has(name) && holds(path.join(this.#path, name), bytes);
     return (
-      linksIn(this.#path).size === files.size &&
-      [...files].every(([name, bytes]) => holds(path.join(this.#path, name), bytes)) &&
-      [...folders].every((name) => rightsOf(this.#path, name) === rightsOf(current, name))
+      links.size === files.size &&
+      [...files].every(([name, bytes]) => isShown(name, bytes)) &&
+      [...folders].every((name) => rightsOf(this.#path, name) === rightsOf(current, name)) &&
+      // The version may still have a deleted key, whose link somebody has removed.
+      [...treeOf(current)].every(([name, isFolder]) => isFolder || files.has(name))
     );
   }
 
@@ -97,7 +101,7 @@ export class OutputFolder {
     const root = fs.existsSync(this.#path) ? this.#path : path.join(drafts.work, 'folder');
     if (root !== this.#path) fs.mkdirSync(root, folderMode(OWNER_ONLY));
     const [before, mode] = [this.#current(), this.#newMode()];
-    refuseCollision(root, files, before);
+    refuseCollision(root, files);
     // From here on, the folder's mode says that of new files.
     if (before === undefined) this.#setMode(root, [''], mode);
     const changed = this.#writeDraft(root, files, drafts, mode);
@@ -219,6 +223,8 @@ export class OutputFolder {
       if (wanted.get(name) !== isFolder && (isFolder ? isSpent(name) : links.has(name)))
         remove(path.join(root, name));
     for (const [name, isFolder] of wanted) {
+      // Only a takeover, which works beside the path, replaces files that are not our links.
+      if (root === this.#path && shown.get(name) === false && !links.has(name)) continue;
       if (isFolder) makeFolder(root, name, version, drafts);
       else if (isNew(name) || targetOf(path.join(root, name)) !== way(name, CURRENT))
         link(root, name, CURRENT, drafts);
@@ -273,13 +279,11 @@ function linksIn(root: string, tree = treeOf(root)): Set<string> {
   return new Set([...tree.keys()].filter(isOwn));
 }
 
-/** A file in the place of a rendered one is an edit of that, and is replaced. */
-function refuseCollision(root: string, files: Files, current: string | undefined): void {
+function refuseCollision(root: string, files: Files): void {
   const [shown, folders] = [treeOf(root), foldersOf(files.keys())];
   const links = linksIn(root, shown);
   for (const [name, isFolder] of shown) {
     if (isFolder || links.has(name)) continue;
-    if (files.has(name) && current !== undefined && isFile(path.join(current, name))) continue;
     if (folders.has(name) || pathTo(name).some((one) => files.has(one)))
       throw new Error(`render did not make "${printable(name)}", which is in its way. Move it`);
   }
