@@ -3,6 +3,7 @@
 ARG NODE_IMAGE=node:26-slim
 
 FROM ${NODE_IMAGE} AS build
+RUN apt-get update && apt-get install -y --no-install-recommends tini
 WORKDIR /app
 COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts --no-audit --no-fund
@@ -15,6 +16,8 @@ RUN npm run package && tar -xzf runs/release/synod-*.tgz
 FROM ${NODE_IMAGE}
 ENV NODE_ENV=production
 WORKDIR /app
+COPY --from=build /usr/bin/tini /usr/bin/tini
+COPY --from=build /usr/share/doc/tini/copyright /usr/share/doc/tini/copyright
 # The packed file includes the run-time dependencies.
 COPY --from=build /app/package/node_modules node_modules
 COPY --from=build /app/package/dist dist
@@ -32,4 +35,6 @@ STOPSIGNAL SIGTERM
 # The interval is long because Docker starts a process in the container for each check.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=60s --retries=3 \
   CMD ["bash", "/app/container-ready"]
+# An init, because Node does not reap orphans. With -s, it also works below another init.
+ENTRYPOINT ["tini", "-s", "--", "docker-entrypoint.sh"]
 CMD ["node", "--disable-proto=delete", "dist/src/main.js"]

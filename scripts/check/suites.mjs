@@ -88,7 +88,7 @@ export const SUITES = {
   },
   processes: {
     proves: 'the built server, the CLI and the examples work as the manual says',
-    tools: ['age', 'curl', 'etcd', 'gcc', 'go', 'promtool', 'rclone', 'setfacl', 'strace'],
+    tools: ['age', 'curl', 'etcd', 'gcc', 'go', 'promtool', 'rclone', 'setfacl', 'strace', 'tini'],
     steps: [tests('processes', 3)],
   },
   cluster: {

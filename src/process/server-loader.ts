@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import type { Flag } from '../config/flags.ts';
 import { enableCompileCache, flushCompileCacheSoon } from './compile-cache.ts';
 import { ignoreEarlyReloads, keepDebuggerClosed } from './early-signals.ts';
+import { endOnSignalsIfFirst } from './first-process.ts';
 
 /** Options for a replica launched by `startReplica`: inline settings and a readiness callback. */
 export interface Embedding {
@@ -20,6 +21,7 @@ export async function startServer(flags: readonly Flag[], embedding?: Embedding)
   refuseWindows();
   keepDebuggerClosed();
   ignoreEarlyReloads();
+  endOnSignalsIfFirst();
   enableCompileCache();
   const { runReplica } = await loadServer();
   void runReplica(flags, embedding);

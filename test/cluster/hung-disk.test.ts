@@ -5,6 +5,7 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { canContain, NEW_CONTAINER } from '../support/container.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { shimMissing } from '../../src/dev/shim/build.ts';
 import { Shim } from '../../src/dev/shim/shim.ts';
@@ -58,11 +59,6 @@ test('a process is killed even if its main thread is blocked', async () => {
   const { output, status } = await runProgram(process.execPath, args);
   expect({ output, status }).toEqual({ output: 'last words', status: null });
 });
-
-const NEW_CONTAINER = ['-r', '-f', '-p', '--mount-proc', '--kill-child'];
-const canContain = spawnSync('unshare', [...NEW_CONTAINER, 'true']).status === 0;
-if (!canContain)
-  console.error('SKIPPED: `unshare` cannot create a process namespace on this machine');
 
 test.skipIf(!canContain)(
   'a blocked process is also killed if it is the first one of a container',

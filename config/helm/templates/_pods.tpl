@@ -32,7 +32,7 @@ labels: {{- mergeOverwrite (include "synod.labels" . | fromYaml) ($own.podLabels
 
 {{- define "synod.pod" -}}
 enableServiceLinks: false
-{{- /* As PID 1, a process would ignore SIGTERM, and could not kill itself if its disk hangs. */}}
+{{- /* As PID 1, a process would not reap orphans, and could not kill itself if its disk hangs. */}}
 shareProcessNamespace: true
 {{- $context := .Values.podSecurityContext | default dict }}
 {{- if .Values.openShift }}{{ $context = omit $context "runAsUser" "runAsGroup" "fsGroup" }}{{ end }}

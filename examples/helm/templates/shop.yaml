@@ -22,6 +22,8 @@ spec:
       labels: { app: {{ .Release.Name }}-web }
     spec:
       automountServiceAccountToken: false
+      # Gives the pod an init, because `command` replaces that of the image.
+      shareProcessNamespace: true
       securityContext: { runAsNonRoot: true, seccompProfile: { type: RuntimeDefault } }
       containers:
         # Synod's image stands in for the application's, because it has Node and the client.

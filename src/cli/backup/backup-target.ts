@@ -14,7 +14,6 @@ import {
   type Stats,
   statSync,
 } from 'node:fs';
-import { constants } from 'node:os';
 import path from 'node:path';
 import { pipeline as chain, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -35,6 +34,7 @@ import {
   checkWhileStoring,
 } from '../../recovery/backup-streams.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
+import { endBy } from '../../process/first-process.ts';
 import { makePrivate } from '../output.ts';
 
 export interface Target {
@@ -48,7 +48,6 @@ const STDOUT = 1;
 /** Matches file descriptor paths such as `/dev/fd/3`, which are always written as streams. */
 const DESCRIPTOR = /^\/(dev\/stderr|(dev|proc\/self)\/fd\/\d+)$/;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
-const SIGNALLED = 128;
 const CUT = 'the backup is incomplete: delete what was written, and take another';
 
 /** Classifies a backup destination, and throws if it cannot be used. */
@@ -125,9 +124,7 @@ let unfinished: string | undefined;
 
 function stop(signal: (typeof SIGNALS)[number]): void {
   if (unfinished !== undefined) rmSync(unfinished, { force: true });
-  process.kill(process.pid, signal);
-  // PID 1 in a container survives the signal, so exit explicitly.
-  process.exit(SIGNALLED + constants.signals[signal]);
+  endBy(signal);
 }
 
 /**

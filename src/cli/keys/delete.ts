@@ -6,6 +6,7 @@ import { shellCommand } from '../../client/shell-words.ts';
 import { keyHints, noteWildcard } from './meant-prefix.ts';
 import type { Call } from '../command-tree.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
+import { endBy } from '../../process/first-process.ts';
 import { flagOf, refuseBeside } from '../option-pairs.ts';
 import { Progress } from '../progress.ts';
 import type { Session } from '../session.ts';
@@ -157,7 +158,7 @@ function rangeText({ end, prefix = '', start }: Range): string {
 function onInterruption(report: () => void): () => void {
   const stop = (signal: NodeJS.Signals): void => {
     report();
-    process.kill(process.pid, signal);
+    endBy(signal);
   };
   process.once('exit', report).once('SIGINT', stop).once('SIGTERM', stop);
   return () => void process.off('exit', report).off('SIGINT', stop).off('SIGTERM', stop);
