@@ -1,6 +1,7 @@
 /** Declares the commands that take configuration from files to keys, and from keys to programs. */
 import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
 import { declare, runs, withAll, withoutCurl } from './command-tree.ts';
+import { withGrace } from './coordination-commands.ts';
 
 const SOURCE =
   'SOURCE is a folder with a file for each key, or one file: .env, JSON, YAML or an export.';
@@ -88,8 +89,13 @@ export function addConfigCommands(program: StrictCommand): void {
       ],
     },
     '[command...]',
-  ).option('--restart', 'restart COMMAND when its variables change');
-  runs(withFollowing(exec), async () => (await import('./config/exec.ts')).exec);
+  )
+    .option('--restart', 'restart COMMAND when its variables change')
+    .option('--spread <time>', 'first wait for a random time up to this (default: 5s)')
+    .option('--trial <time>', 'go back if COMMAND then fails within this time (default: 10s)')
+    .option('--check <command>', 'must succeed with the variables before COMMAND gets them')
+    .option('--command-timeout <time>', 'when to stop that command', '30s');
+  runs(withFollowing(withGrace(exec, '30s')), async () => (await import('./config/exec.ts')).exec);
 }
 
 function formatOption(description: string, ...formats: readonly string[]): StrictOption {

@@ -19,9 +19,9 @@ export function addCoordinationCommands(program: StrictCommand): void {
     '<name>',
     '[command...]',
   )
-    .option('--ttl <time>', 'how long the lock lasts if this machine fails', '10s')
+    .option('--ttl <time>', 'how long the lock outlasts an outage', '10s')
     .option('--wait <time>', 'how long to wait for the lock (default: no limit)');
-  runs(lock, async () => (await import('./coordination/lock.ts')).lock);
+  runs(withGrace(lock), async () => (await import('./coordination/lock.ts')).lock);
 
   const locks = declare(
     program,
@@ -50,14 +50,14 @@ export function addCoordinationCommands(program: StrictCommand): void {
     '<name>',
     '[command...]',
   )
-    .option('--ttl <time>', 'how long after a failure another machine takes over', '10s')
+    .option('--ttl <time>', 'how long the lock outlasts an outage', '10s')
     .addOption(
       new StrictOption(
         '--value <text>',
         'the value of the key (default: the hostname)',
       ).allowEmpty(),
     );
-  runs(elect, async () => (await import('./coordination/elect.ts')).elect);
+  runs(withGrace(elect), async () => (await import('./coordination/elect.ts')).elect);
 
   const lease = declare(program, {
     usage: 'lease grant|renew|...',
@@ -116,4 +116,12 @@ export function addCoordinationCommands(program: StrictCommand): void {
     examples: [['leases', '']],
   });
   runs(leases, async () => (await import('./coordination/lease.ts')).show);
+}
+
+/** Without a default, the option is that of a lock. */
+export function withGrace(command: StrictCommand, byDefault?: string): StrictCommand {
+  const text = 'the time from SIGTERM to SIGKILL';
+  return byDefault === undefined
+    ? command.option('--grace <time>', `${text} (default: half the TTL, up to 5s)`)
+    : command.option('--grace <time>', text, byDefault);
 }

@@ -11,6 +11,7 @@ export interface HoldingOptions {
   readonly keepAlive: Request;
   readonly release: Request;
   readonly ttlMs: number;
+  readonly graceMs?: number;
   /** Send time of the request that granted or last renewed the lease. */
   readonly sentAtMs: number;
 }
@@ -56,6 +57,10 @@ export class Holding implements Holder {
 
   get signal(): AbortSignal {
     return this.#ended.signal;
+  }
+
+  get expiresInMs(): number {
+    return this.#renewal.expiresInMs;
   }
 
   notify(code: keyof typeof DETAILS): void {

@@ -1,6 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 /** Leases and locks, which renew automatically until released and signal when they are lost. */
-import { type Kinds, NUMBER } from './arguments.ts';
+import { kind, type Kinds, NUMBER } from './arguments.ts';
 import { pause } from './cutoff.ts';
 import { LeaseLost, LockHeld } from './errors.ts';
 import { Holding, type HoldingOptions } from './holding.ts';
@@ -27,12 +27,23 @@ export interface LockOptions extends LeaseOptions {
    * limits how long the cluster may be unresponsive.
    */
   readonly waitMs?: number | undefined;
+  /**
+   * The time to stop your work. If the lock cannot be renewed for `ttlMs`, `signal` aborts, and the
+   * lock stays yours for this much longer. Defaults to half of `ttlMs`, and at most 5 s.
+   */
+  readonly graceMs?: number | undefined;
 }
 
 export const GRANT: Kinds<GrantOptions & WriteOptions> = { ttlMs: NUMBER, id: LEASE, ...WRITE };
-export const LOCK: Kinds<LockOptions> = { ttlMs: NUMBER, waitMs: TIME, ...CALL };
+export const LOCK: Kinds<LockOptions> = {
+  ttlMs: NUMBER,
+  waitMs: TIME,
+  graceMs: kind('a number of at least 0', (ms) => Number.isFinite(ms) && Number(ms) >= 0),
+  ...CALL,
+};
 
 const TTL_MS = 10_000;
+const LONGEST_GRACE_MS = 5_000;
 /** Maximum time that one request waits for a lock, kept below the idle timeout of most proxies. */
 const WAIT_MS = 30_000;
 const AGAIN_MS = 100;
@@ -104,12 +115,29 @@ export class Lock extends Held {
   readonly fence: Fence;
   /** The id of the lease that holds the lock. Keys can be attached to this lease. */
   readonly lease: string;
+  readonly #holding: Holding;
 
   constructor({ fence, holding }: Acquired) {
     super(holding);
     this.fence = fence;
     this.lease = holding.lease;
+    this.#holding = holding;
   }
+
+  /**
+   * How long the lock cannot expire, even if no renewal succeeds. It can still be revoked.
+   *
+   * @example
+   * await using lock = await store.lock('migration', { ttlMs: 60_000 });
+   * console.log(lock.expiresInMs > 30_000); // true
+   */
+  get expiresInMs(): number {
+    return this.#holding.expiresInMs;
+  }
+}
+
+export function defaultGraceMs(ttlMs: number): number {
+  return Math.min(ttlMs / 2, LONGEST_GRACE_MS);
 }
 
 export async function grantLease(requests: Requests, options: GrantOptions): Promise<Lease> {
@@ -154,20 +182,28 @@ export async function acquireLock(
 async function acquireOnce(
   requests: Requests,
   name: string,
-  options: CallOptions & {
+  options: LockOptions & {
     readonly ticket: string | undefined;
-    readonly ttlMs: number;
     readonly waitMs: number;
   },
 ): Promise<Acquired> {
-  const { signal, ticket, timeoutMs, ttlMs } = options;
+  const { signal, ticket, timeoutMs } = options;
+  const ttlMs = Number(options.ttlMs);
+  // The server is to refuse a wrong TTL as it was given.
+  const graceMs = ttlMs > 0 ? (options.graceMs ?? defaultGraceMs(ttlMs)) : 0;
   const waitMs = Math.ceil(Math.min(options.waitMs, WAIT_MS));
   const call = { signal, stayQueued: true, ticket, timeoutMs, waitMs };
-  const acquire = LOCKS.acquire(name, apiDuration(ttlMs), call);
+  const acquire = LOCKS.acquire(name, apiDuration(ttlMs + graceMs), call);
   const response = await requests.ask({ endsFirst: true, outlivesToken: true, ...acquire });
   const { fence: number, lease } = acquire.parse(response);
   const fence = { name, number };
-  const terms = { lease, keepAlive: LOCKS.keepAlive(fence), release: LOCKS.release(fence), ttlMs };
+  const terms = {
+    lease,
+    keepAlive: LOCKS.keepAlive(fence),
+    release: LOCKS.release(fence),
+    ttlMs,
+    graceMs,
+  };
   return {
     fence,
     holding: new Holding(requests, await confirm(requests, terms, response, options)),

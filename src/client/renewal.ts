@@ -9,6 +9,8 @@ import { LeaseLost, SynodError } from './errors.ts';
 
 export interface RenewalOptions {
   readonly ttlMs: number;
+  /** How much longer than `ttlMs` the lease lasts, so that its holder has time to stop. */
+  readonly graceMs?: number;
   /** Send time of the request that granted the lease, from `performance.now()`. */
   readonly sentAtMs: number;
   /** Renews the lease. Resolves to the send time of the successful attempt. */
@@ -47,6 +49,11 @@ export class Renewal {
   /** Aborts when the lease is lost. Its reason is a `LeaseLost`. */
   get signal(): AbortSignal {
     return this.#lost.signal;
+  }
+
+  get expiresInMs(): number {
+    const { graceMs = 0, ttlMs } = this.#options;
+    return Math.max(0, this.#renewedMs + (ttlMs + graceMs) * CERTAIN - performance.now());
   }
 
   /** Stops renewing. Resolves once no renewal is in flight. */

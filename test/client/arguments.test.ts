@@ -190,7 +190,7 @@ test.each<[Call, string]>([
   [(s) => s.put('a', '1', { ttlMs: 5000n }), '5000ms'],
   [(s) => s.transaction({ then: [{ ...PUT, ttlMs: THIRD_MS }] }), '33334ms'],
   [(s) => s.lease({ ttlMs: THIRD_MS }), '33334ms'],
-  [(s) => s.lock('a', { ttlMs: THIRD_MS }), '33334ms'],
+  [(s) => s.lock('a', { ttlMs: THIRD_MS, graceMs: 0 }), '33334ms'],
   [(s) => s.locks.acquire('a', '10s', { waitMs: THIRD_MS }), '33334ms'],
   [(s) => s.cluster.setReadLease(1, { lengthMs: THIRD_MS }), '33334}'],
   [(s) => s.kv.moment({ agoMs: THIRD_MS }), 'agoMs=33334 '],

@@ -1,51 +1,8 @@
-/** `synod diff`, `apply`, `render` and `exec` against a real replica with access control. */
+/** `synod diff`, `apply` and `render` against a real replica with access control. */
 import fs from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { connect } from '../../src/client/client.ts';
-import { sharedCluster } from '../support/cluster.ts';
-import { temporaryFolder } from '../support/temporary-folder.ts';
+import { expect, test } from 'vitest';
 import { until } from '../support/until.ts';
-import { SynodCommand } from './synod-command.ts';
-import { useCredentials } from '../../src/dev/processes/replica-requests.ts';
-
-const LIMIT_MS = 30_000;
-const TOKEN = 'the-admin-token-of-this-test';
-const secrets = fs.mkdtempSync(path.join(tmpdir(), 'synod-test-'));
-const adminTokenFile = path.join(secrets, 'admin');
-fs.writeFileSync(adminTokenFile, TOKEN, { mode: 0o600 });
-afterAll(() => fs.rmSync(secrets, { recursive: true }));
-
-useCredentials({ token: TOKEN });
-const cluster = sharedCluster({ replicas: 1, settings: { adminTokenFile } });
-
-function open() {
-  const { clientUrl } = cluster().replica(1);
-  const [cwd, store] = [temporaryFolder(), connect(clientUrl, { token: TOKEN })];
-  onTestFinished(() => store.close());
-  const command = new SynodCommand([clientUrl], { SYNOD_TOKEN_FILE: adminTokenFile });
-  const start = (line: string, ...more: readonly string[]) =>
-    command.start([...line.split(' '), ...more], { cwd });
-  const at = (name: string): string => path.join(cwd, name);
-  const read = (name: string): string =>
-    fs.existsSync(at(name)) ? fs.readFileSync(at(name), 'utf8') : '';
-  return {
-    store,
-    start,
-    at,
-    read,
-    run: (line: string, ...more: readonly string[]) => start(line, ...more).ended,
-    write: (name: string, text: string) => fs.writeFileSync(at(name), text),
-    shows: (name: string, text: string) => until(() => read(name) === text, LIMIT_MS),
-    putAll: (values: Readonly<Record<string, string>>) =>
-      store.transaction({
-        // oxlint-disable-next-line no-thenable -- `then` is a field of the transaction API
-        then: Object.entries(values).map(([key, value]) => ({ op: 'put', key, value }) as const),
-      }),
-  };
-}
+import { cluster, LIMIT_MS, open, TOKEN } from './config-folder.ts';
 
 const failure = (status: number, text: string) => ({
   status,
@@ -266,49 +223,6 @@ test.for(['out.json', 'out.yaml', 'out/'])('a key that is too deep for %s is nam
   expect(await run(`render --prefix n/ --to ${to}`)).toMatchObject(
     failure(1, 'a/a" is more than 500 levels deep'),
   );
-});
-
-test('exec passes the keys on, and restarts its program only for variables that it can use', async () => {
-  const { putAll, run, shows, start, store } = open();
-  await putAll({ 'g/db/host': 'one', 'h/db/host': 'two $(x)' });
-  const both = 'exec --prefix g/ --prefix h/ --upper -- sh -c';
-  expect(await run(both, 'echo "$DB_HOST"; exit 3')).toMatchObject({
-    status: 3,
-    stdout: 'two $(x)\n',
-  });
-  const exec = start(
-    'exec --prefix g/ --restart -- sh -c',
-    'trap "echo stop >> log; exit 5" TERM; echo $db_host >> log; sleep 600 & wait',
-  );
-  await shows('log', 'one\n');
-  await putAll({ 'g/db/host': 'unused', 'g/LD_PRELOAD': '/tmp/x.so' });
-  await exec.printed('would set LD_PRELOAD');
-  await store.put('g/db/host', 'next');
-  await store.delete('g/LD_PRELOAD');
-  await shows('log', 'one\nstop\nnext\n');
-  exec.signal('SIGTERM');
-  expect((await exec.ended).status).toBe(5);
-});
-
-test('a signal that the program survives reaches only it, and later restarts still work', async () => {
-  const { read, shows, start, store } = open();
-  await store.put('j/v', '1');
-  const master = `const log = (text) => fs.appendFileSync('log', text + '\\n');
-    const worker = child_process.spawn('sleep', ['600']);
-    worker.on('exit', (_, signal) => signal === 'SIGTERM' || log('worker died'));
-    for (const name of ['SIGHUP', 'SIGUSR2', 'SIGWINCH', 'SIGQUIT']) process.on(name, () => log(name));
-    log(process.env.v);`;
-  const exec = start('exec --prefix j/ --restart --', process.execPath, '-e', master);
-  await shows('log', '1\n');
-  for (const signal of ['SIGHUP', 'SIGUSR2', 'SIGWINCH', 'SIGQUIT'] as const) {
-    exec.signal(signal);
-    await until(() => read('log').includes(signal), LIMIT_MS);
-  }
-  // For five seconds, SIGQUIT counts as an order to stop.
-  await sleep(5_100);
-  await store.put('j/v', '2');
-  await until(() => read('log').endsWith('\n2\n'), LIMIT_MS);
-  expect(read('log')).toBe('1\nSIGHUP\nSIGUSR2\nSIGWINCH\nSIGQUIT\n2\n');
 });
 
 test('render says once that its token was revoked, and never overwrites its template', async () => {

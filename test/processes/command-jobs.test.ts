@@ -79,6 +79,13 @@ describe.skipIf(!canWatchJobs)('no worker is left', () => {
     await eventually(() => stateOf(job.pid) === '', 'the end of synod');
   });
 
+  test.each(['SIGKILL', 'SIGSTOP'])('before the next holder runs, after %s', async (signal) => {
+    const job = await startJob(url(), ['lock', signal, '--ttl', '1s'], 'sh worker stubborn; echo');
+    process.kill(job.pid, signal);
+    const look = `cat /proc/${job.worker}/cmdline; true`;
+    expect(await synod('lock', signal, 'sh', '-c', look)).toMatchObject({ status: 0, stdout: '' });
+  });
+
   test('when synod is killed just as the program starts', async () => {
     // The kill comes when synod has started the program, and before it does anything else.
     const preload = path.join(temporaryFolder(), 'kill.cjs');

@@ -3,6 +3,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
 import { withPrograms } from '../coordination/run-program.ts';
+import { runCommand } from '../coordination/shell-command.ts';
+import type { Change, Ran, Version } from '../coordination/supervisor.ts';
+import { parseDuration, parseWait } from '../durations.ts';
 import { Follower, type FollowOptions } from './follower.ts';
 import { MAX_VARIABLE_BYTES, variablesOf } from './names.ts';
 
@@ -10,49 +13,62 @@ import { MAX_VARIABLE_BYTES, variablesOf } from './names.ts';
 const MAX_TOTAL_BYTES = process.platform === 'linux' ? 1_900_000 : 950_000;
 const BYTES_BESIDE_VARIABLE = 10;
 
-export function exec({
-  options,
-  program,
-  session,
-}: Call<FollowOptions & { readonly restart?: boolean }>): Promise<number> {
+interface ExecOptions extends FollowOptions {
+  readonly restart?: boolean;
+  readonly spread?: string;
+  readonly trial?: string;
+  readonly grace: string;
+  readonly check?: string;
+  readonly commandTimeout: string;
+}
+
+export function exec({ options, program, session }: Call<ExecOptions>): Promise<number> {
   if (program.length === 0)
     throw new UsageError('the command is missing, as in:  synod exec --prefix app/ -- ./server');
+  const idle = (['spread', 'trial'] as const).find((name) => options[name] !== undefined);
+  if (idle !== undefined && options.restart !== true)
+    throw new UsageError(`--${idle} has no effect without --restart`);
+  const spreadMs = parseWait('--spread', options.spread ?? '5s');
+  const trialMs = parseWait('--trial', options.trial ?? '10s');
+  const timeoutMs = parseDuration('--command-timeout', options.commandTimeout);
+  const graceMs = parseDuration('--grace', options.grace);
+  const service = { words: program, graceMs, isService: true };
   const follower = new Follower(session, options);
-  const read = async () => {
+  const ended = new AbortController();
+  const read = async (): Promise<Version> => {
     const keys = await follower.read();
-    return { revision: keys.revision, variables: fitting(variablesOf(keys, options)) };
+    const environment = Object.fromEntries(fitting(variablesOf(keys, options)));
+    return { name: `revision ${keys.revision}`, environment };
+  };
+  const check = async ({ environment }: Version): Promise<void> => {
+    const [command, { signal }] = [options.check, ended];
+    if (command !== undefined)
+      await runCommand({ what: 'check', command, environment, timeoutMs, signal });
   };
   return withPrograms(session.out, async (run) => {
-    const start = async (variables: ReadonlyMap<string, string>, lost: AbortSignal) =>
-      run({ words: program, environment: Object.fromEntries(variables), lost, isService: true });
-    const [ended, never] = [new AbortController(), new AbortController().signal];
-    if (options.restart !== true) return (await start((await read()).variables, never)).status;
-    let current:
-      | { variables: ReadonlyMap<string, string>; stop: AbortController; status: Promise<number> }
-      | undefined;
+    if (options.restart !== true) {
+      const version = await read();
+      await check(version);
+      return (await run({ ...service, environment: version.environment })).status;
+    }
+    let last: Version | undefined;
+    let ran: Promise<Ran> | undefined;
+    let change: ((change: Change) => void) | undefined;
     const attempt = async (): Promise<void> => {
-      const { revision, variables } = await read();
-      if (ended.signal.aborted || isDeepStrictEqual(variables, current?.variables)) return;
-      if (current !== undefined) {
-        session.out.note(`restarting the command for revision ${revision}`);
-        current.stop.abort();
-        await current.status;
-        if (ended.signal.aborted) return;
-      }
-      const stop = new AbortController();
-      const ran = start(variables, stop.signal);
-      // Only a restart keeps this command alive beyond its program.
-      ran.then(
-        ({ endedBy }) => (stop.signal.aborted && endedBy === undefined) || ended.abort(),
-        () => ended.abort(),
-      );
-      current = { variables, stop, status: ran.then(({ status }) => status) };
-      current.status.catch(() => undefined);
+      const version = await read();
+      const { environment, name } = version;
+      if (isDeepStrictEqual(environment, last?.environment)) return;
+      await check(version);
+      last = version;
+      if (change !== undefined)
+        return change({ version, delayMs: Math.random() * spreadMs, trialMs });
+      ran = run({ ...service, environment, changes: { name, follow: (to) => (change = to) } });
+      void ran.catch(() => undefined).then(() => ended.abort());
     };
     const stays = (): string =>
-      current === undefined ? 'the command has not started yet' : 'the command keeps its variables';
+      ran === undefined ? 'the command has not started yet' : 'the command keeps its variables';
     await follower.follow(attempt, stays, ended.signal);
-    return current?.status ?? EXIT.failed;
+    return (await ran)?.status ?? EXIT.failed;
   });
 }
 

@@ -97,6 +97,7 @@ export class Follower {
         notes.worked();
         retryMs = Infinity;
       } catch (error) {
+        if (isOver()) return;
         await notes.failed(error);
         retryMs = retryMs === Infinity ? FIRST_RETRY_MS : Math.min(2 * retryMs, LAST_RETRY_MS);
       }

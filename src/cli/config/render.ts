@@ -1,11 +1,10 @@
 /** `synod render`: writes prefixes as files, checks them, and has a program reload them. */
-import { once } from 'node:events';
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import type { Item } from '../../client/item.ts';
-import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
+import { UsageError } from '../../process/exit-status.ts';
 import { needWholeOutput } from '../../process/lost-output.ts';
 import type { Call } from '../command-tree.ts';
-import { ProcessFamily } from '../coordination/process-family.ts';
+import { runCommand } from '../coordination/shell-command.ts';
 import { parseDuration } from '../durations.ts';
 import { flagOf, refuseBeside } from '../option-pairs.ts';
 import { envText } from './env-writer.ts';
@@ -84,7 +83,7 @@ export async function render({
   const output = new OutputPath(to, isFolder, modeOf(options.mode));
   await output.claim();
   const run = (what: string, command: string, file: string) =>
-    runCommand({ what, command, file, timeoutMs });
+    runCommand({ what, command, args: [file], timeoutMs });
   const write = async (): Promise<void> => {
     const { content, revision } = await rendered();
     const hasChanged = await output.replace(content, {
@@ -215,32 +214,4 @@ function modeOf(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   if (/^0?[4-7][0-7]{2}$/.test(text)) return Number.parseInt(text, 8);
   throw new UsageError(`--mode: "${text}" is no mode that lets the owner read, such as 640`);
-}
-
-async function runCommand({
-  command,
-  file,
-  timeoutMs,
-  what,
-}: Readonly<Record<'what' | 'command' | 'file', string>> & {
-  readonly timeoutMs: number;
-}): Promise<void> {
-  const family = new ProcessFamily(['/bin/sh', '-c', command, what, file], {}, true, 0);
-  family.child.stdin?.end();
-  let isLate = false;
-  const timer = setTimeout(() => {
-    isLate = true;
-    family.signalAll('SIGKILL');
-  }, timeoutMs);
-  try {
-    const [status, signal] = await once(family.child, 'exit');
-    if (status === 0) return;
-    const how = isLate
-      ? `did not end within ${timeoutMs} ms`
-      : `failed with ${signal ?? `status ${status}`}`;
-    throw new CommandError(EXIT.failed, `the ${what} ${how}`);
-  } finally {
-    clearTimeout(timer);
-    family.dismissGuard();
-  }
 }

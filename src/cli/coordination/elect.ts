@@ -3,13 +3,20 @@ import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Elected, SynodError } from '../../client/client.ts';
 import type { Call } from '../command-tree.ts';
-import { parseDuration } from '../durations.ts';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
-import { fenceOf, heldJson, lostBy, untilSignal } from './lock.ts';
-import { NOT_FOUND, type Program, type Ran, withPrograms } from './run-program.ts';
+import {
+  fenceOf,
+  heldJson,
+  isLost,
+  type LockOptions,
+  lostBy,
+  termsOf,
+  untilSignal,
+} from './lock.ts';
+import { NOT_FOUND, type Program, withPrograms } from './run-program.ts';
+import type { Ran } from './supervisor.ts';
 
-export interface ElectOptions {
-  readonly ttl: string;
+export interface ElectOptions extends LockOptions {
   /** The value of the election key while this machine is elected. */
   readonly value?: string;
 }
@@ -26,9 +33,9 @@ export function elect(call: Call<ElectOptions>): Promise<number> {
       }),
     );
   }
-  return stand(call, async ({ lost }, held) => {
+  return stand(call, async (_, held) => {
     // Install signal handlers before announcing the win, since a script may signal right away.
-    const ended = untilSignal(lost);
+    const ended = untilSignal(held.signal);
     announce(call, held);
     await ended;
     return { status: EXIT.done, endedBy: undefined };
@@ -37,18 +44,19 @@ export function elect(call: Call<ElectOptions>): Promise<number> {
 
 async function stand(
   call: Call<ElectOptions>,
-  serve: (program: Program & { readonly lost: AbortSignal }, held: Elected) => Promise<Ran>,
+  serve: (program: Program, held: Elected) => Promise<Ran>,
 ): Promise<number> {
   const { program, session } = call;
   const { out } = session;
+  const { graceMs } = termsOf(call.options);
   for (;;) {
     const held = await win(call);
     const environment = { ...session.environment, SYNOD_FENCE: fenceOf(held) };
     const { endedBy, status } = await serve(
-      { words: program, environment, lost: held.signal },
+      { words: program, environment, lock: held, graceMs, isService: true },
       held,
     );
-    if (!held.signal.aborted) {
+    if (!isLost(held)) {
       // Hint for etcdctl users: `etcdctl elect` takes a value where we expect a command.
       if (status === NOT_FOUND && program.length === 1)
         out.note("  etcdctl's proposal is --value TEXT");
@@ -64,10 +72,10 @@ async function stand(
 async function win({ args, options, session }: Call<ElectOptions>): Promise<Elected> {
   const [name = ''] = args;
   const { value = hostname() } = options;
-  const ttlMs = parseDuration('--ttl', options.ttl);
+  const terms = termsOf(options);
   for (;;) {
     try {
-      return await session.reach(() => session.client.elect(name, value, { ttlMs }));
+      return await session.reach(() => session.client.elect(name, value, terms));
     } catch (error) {
       if (!session.wasReached || !isOutage(error)) throw error;
       session.out.note(`synod: ${error.message}; standing for election again`);

@@ -1,16 +1,19 @@
 /** `synod lock` and `synod locks`. */
 import type { Lock } from '../../client/client.ts';
+import { defaultGraceMs } from '../../client/lease.ts';
 import { messageOf } from '../../runtime/errors.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWait, parseDuration } from '../durations.ts';
-import { CommandError, EXIT } from '../../process/exit-status.ts';
+import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { withPrograms } from './run-program.ts';
 
 export interface LockOptions {
   readonly ttl: string;
+  readonly grace?: string;
   readonly wait?: string;
 }
 
+const SHORTEST_GRACE_MS = 100;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 export async function lock({
@@ -21,9 +24,9 @@ export async function lock({
 }: Call<LockOptions>): Promise<number> {
   const [name = ''] = args;
   const { out } = session;
-  const ttlMs = parseDuration('--ttl', options.ttl);
+  const terms = termsOf(options);
   const waitMs = options.wait === undefined ? undefined : parseWait('--wait', options.wait);
-  const held = await session.reach(() => session.client.lock(name, { ttlMs, waitMs }));
+  const held = await session.reach(() => session.client.lock(name, { ...terms, waitMs }));
   const environment = { ...session.environment, SYNOD_FENCE: fenceOf(held) };
   let status: number = EXIT.done;
   if (program.length === 0) {
@@ -35,15 +38,28 @@ export async function lock({
       out.note(`This is the lock "${name}". To list locks:  synod locks`);
     await ended;
   } else {
-    const toRun = { words: program, environment, lost: held.signal };
+    const toRun = { words: program, environment, lock: held, graceMs: terms.graceMs };
     ({ status } = await withPrograms(out, (run) => run(toRun)).catch(async (error: unknown) => {
       await held[Symbol.asyncDispose]();
       throw error;
     }));
   }
-  if (held.signal.aborted) throw lostBy(held);
+  if (isLost(held)) throw lostBy(held);
   await held[Symbol.asyncDispose]();
   return status;
+}
+
+export function termsOf({ grace, ttl }: LockOptions): { ttlMs: number; graceMs: number } {
+  const ttlMs = parseDuration('--ttl', ttl);
+  if (grace === undefined) return { ttlMs, graceMs: defaultGraceMs(ttlMs) };
+  const graceMs = parseDuration('--grace', grace);
+  if (graceMs >= SHORTEST_GRACE_MS) return { ttlMs, graceMs };
+  throw new UsageError(`--grace: a program needs at least ${SHORTEST_GRACE_MS}ms to be stopped`);
+}
+
+/** After a pause of `synod`, the watchdog may have killed the program before the signal aborts. */
+export function isLost({ expiresInMs, signal }: Lock): boolean {
+  return signal.aborted || expiresInMs === 0;
 }
 
 export function fenceOf({ fence }: Lock): string {
@@ -55,7 +71,7 @@ export function heldJson({ fence, lease }: Lock): object {
 }
 
 export function lostBy({ fence, signal }: Lock): CommandError {
-  const why = messageOf(signal.reason);
+  const why = signal.aborted ? messageOf(signal.reason) : 'it was not renewed in time';
   return new CommandError(EXIT.failed, `the lock "${fence.name}" was lost: ${why}`, [
     'what it protects may belong to another holder now',
   ]);

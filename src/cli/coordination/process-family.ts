@@ -4,7 +4,9 @@
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import type { Member, Target } from './supervisor.ts';
+import { Watchdog } from './watchdog.ts';
 
 interface Process {
   readonly pid: number;
@@ -21,16 +23,7 @@ interface Process {
  */
 const MARKS = '_SYNOD_MARKS';
 
-/**
- * Watchdog shell script that kills the program and its descendants when its stdin closes. Its
- * arguments are the descendants' tag and the grace period in seconds. It starts before the program,
- * and then reads its pid or process group; if that never comes, the tag alone finds the program.
- */
-const GUARD = `read -r target; read -r line
-for signal in TERM KILL; do
-  kill -s $signal -- $target $(grep -ls "$1" /proc/[0-9]*/environ | cut -d/ -f3)
-  [ $signal = KILL ] || sleep "$2"
-done`;
+const SHELL = /(^|\/)((ba|da|k|mk|z|a)?sh|busybox)( \(deleted\))?$/;
 
 export class ProcessFamily {
   /** A foreground program gets Ctrl-C directly. Any other runs in its own process group. */
@@ -39,9 +32,9 @@ export class ProcessFamily {
   }
 
   readonly child: ChildProcess;
+  readonly watchdog: Watchdog | undefined;
   readonly #mark = randomUUID();
   readonly #known = new Set<string>();
-  readonly #guard: ChildProcess | undefined;
 
   /**
    * The program's standard input is a pipe if `hasInput`, and is inherited otherwise. With
@@ -55,7 +48,7 @@ export class ProcessFamily {
   ) {
     const [command = '', ...args] = words;
     const marks = `${process.env[MARKS] ?? ''} ${this.#mark}`.trim();
-    this.#guard = graceMs === undefined ? undefined : startGuard(this.#mark, graceMs);
+    this.watchdog = graceMs === undefined ? undefined : new Watchdog(this.#mark, graceMs);
     try {
       this.child = spawn(command, args, {
         env: { ...process.env, ...variables, [MARKS]: marks },
@@ -63,38 +56,31 @@ export class ProcessFamily {
         detached: !ProcessFamily.isForeground,
       });
     } catch (error) {
-      this.dismissGuard();
+      this.watchdog?.dismiss();
       throw error;
     }
-    this.#guard?.stdin?.write(`${this.#target ?? ''}\n`);
+    if (this.#target !== undefined) this.watchdog?.watch(this.#target);
   }
 
-  /** Returns the pids of the program and its descendants that are still running. */
-  members(): readonly number[] {
-    const pids = this.#find().map(({ pid }) => pid);
-    // Without `/proc` and `ps`, only the program itself is known.
-    const { pid } = this.child;
-    return pids.length === 0 && pid !== undefined && this.#isRunning ? [pid] : pids;
+  /** Asked anew each time, because a wrapper may replace itself with `exec`. */
+  get isShell(): boolean {
+    return this.child.pid !== undefined && isShell(this.child.pid);
   }
 
-  /** Forwards a signal to the program, or to its process group if it has its own. */
-  forward(signal: NodeJS.Signals): void {
-    if (this.#target !== undefined && this.#isRunning) send(this.#target, signal);
+  /** The program and its descendants that are still running. */
+  members(): readonly Member[] {
+    return this.#find().map(({ parent, pid }) => ({ pid, parent, isShell: isShell(pid) }));
   }
 
-  /** Sends a signal once to the program and to each of its descendants. */
-  signalAll(signal: NodeJS.Signals): void {
+  signal(signal: NodeJS.Signals, to: Target): void {
+    if (typeof to === 'number') return send(to, signal);
     // List descendants before signalling: once a parent exits, the link to its children is lost.
     const members = this.#find();
-    const target = this.#target;
+    const target = to === 'program' ? this.child.pid : this.#target;
     const isReached = ({ group, pid }: Process): boolean => pid === target || -group === target;
     if (target !== undefined && (this.#isRunning || members.some(isReached))) send(target, signal);
-    for (const member of members) if (!isReached(member)) send(member.pid, signal);
-  }
-
-  /** Ends the watchdog, and leaves the program's descendants alone. */
-  dismissGuard(): void {
-    if (this.#guard?.pid !== undefined) this.#guard.kill('SIGKILL');
+    if (to === 'all')
+      for (const member of members) if (!isReached(member)) send(member.pid, signal);
   }
 
   get #isRunning(): boolean {
@@ -127,12 +113,13 @@ export class ProcessFamily {
   }
 }
 
-function startGuard(mark: string, graceMs: number): ChildProcess {
-  const args = ['-c', GUARD, 'synod-guard', mark, `${Math.ceil(graceMs / 1000)}`];
-  const shell = spawn('/bin/sh', args, { stdio: ['pipe', 'ignore', 'ignore'], detached: true });
-  // Ignore a missing shell: a container without one usually stops when `synod` exits anyway.
-  shell.stdin?.on('error', () => undefined);
-  return shell.on('error', () => undefined);
+function isShell(pid: number): boolean {
+  try {
+    return SHELL.test(readlinkSync(`/proc/${pid}/exe`));
+  } catch {
+    const { stdout } = spawnSync('ps', ['-o', 'comm=', '-p', `${pid}`], { encoding: 'utf8' });
+    return SHELL.test((stdout ?? '').trim());
+  }
 }
 
 function send(pid: number, signal: NodeJS.Signals): void {

@@ -1,41 +1,43 @@
 /**
- * Runs the user's program for `lock`, `elect`, `watch` and `exec`, forwarding standard I/O and
- * signals. Stopping the program also stops all its descendants.
+ * Runs the user's program for `lock`, `elect`, `watch`, `exec` and `register`: passes signals, exits
+ * and time to the supervisor, and carries out what it decides.
  */
 import { constants } from 'node:os';
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { Output } from '../output.ts';
+import type { Lock } from '../../client/client.ts';
 import { shellCommand } from '../../client/shell-words.ts';
+import type { Output } from '../output.ts';
 import { ProcessFamily } from './process-family.ts';
+import {
+  type Change,
+  type Effect,
+  ENDING,
+  type Input,
+  type Ran,
+  Supervisor,
+  type Version,
+} from './supervisor.ts';
 
 export interface Program {
   readonly words: readonly string[];
-  /** `undefined` removes an inherited variable. */
-  readonly environment: Readonly<NodeJS.ProcessEnv>;
+  readonly environment: Version['environment'];
   /** Data for the program's standard input, which is inherited by default. */
   readonly input?: Uint8Array;
-  /**
-   * Aborts when the lock is lost, which stops the program. A program that holds a lock has no
-   * deadline to exit after SIGTERM. One without a lock is killed after `STOP_MS`.
-   */
-  readonly lost?: AbortSignal;
-  /** A service takes most signals as commands, which must not reach its workers. */
+  /** The time from SIGTERM to SIGKILL. */
+  readonly graceMs: number;
+  /** The program is stopped if this lock is lost, and is gone before its lease can end. */
+  readonly lock?: Pick<Lock, 'signal' | 'expiresInMs'>;
   readonly isService?: boolean;
+  /** Runs when `synod` is told to stop. The program gets its signal afterwards. */
+  readonly beforeStop?: () => Promise<void>;
+  /** For a program that restarts: `name` is that of `environment`, and `follow` reports changes. */
+  readonly changes?: {
+    readonly name: string;
+    readonly follow: (change: (change: Change) => void) => void;
+  };
 }
 
-export interface Ran {
-  readonly status: number;
-  /** The termination signal that `synod` received while the program ran, if any. */
-  readonly endedBy: NodeJS.Signals | undefined;
-}
-
-/** How long a program may take to exit after SIGTERM. */
-const STOP_MS = 5_000;
-const POLL_MS = 50;
-const ENDING: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'];
 const SIGNALS: readonly NodeJS.Signals[] = [...ENDING, 'SIGUSR1', 'SIGUSR2', 'SIGWINCH'];
-/** The terminal sends these to the program too. */
-const FROM_TERMINAL: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT', 'SIGWINCH'];
+const LONGEST_TIMER_MS = 2 ** 31 - 1;
 export const NOT_FOUND = 127;
 const NOT_EXECUTABLE = 126;
 
@@ -74,124 +76,125 @@ export async function withPrograms<T>(
 class Run {
   readonly #program: Program;
   readonly #out: Output;
-  readonly #family: ProcessFamily;
-  #endedBy: NodeJS.Signals | undefined;
-  #outlived: NodeJS.Timeout | undefined;
-  #wasTerminated = false;
-  #stopped: Promise<void> | undefined;
+  readonly #supervisor: Supervisor;
+  #family: ProcessFamily | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  #settle: { resolve(ran: Ran): void; reject(error: unknown): void } | undefined;
 
   constructor(program: Program, out: Output) {
-    const { environment, input, lost, words } = program;
+    const { beforeStop, graceMs, isService = false, lock } = program;
     this.#program = program;
     this.#out = out;
-    // Install the Ctrl-Z handler first, so the program never runs without it.
-    if (!ProcessFamily.isForeground) process.on('SIGTSTP', this.#suspend);
-    const graceMs = lost === undefined ? undefined : STOP_MS;
-    this.#family = new ProcessFamily(words, environment, input !== undefined, graceMs);
-    this.#family.child.stdin?.on('error', () => undefined).end(input);
+    this.#supervisor = new Supervisor({
+      graceMs,
+      isService,
+      isForeground: ProcessFamily.isForeground,
+      limitsStop: lock === undefined && !isService,
+      announcesStop: beforeStop !== undefined,
+    });
   }
 
   take(signal: NodeJS.Signals): void {
-    const { isService = false, lost } = this.#program;
-    if (ENDING.includes(signal) && !(isService && signal === 'SIGHUP')) this.#endBy(signal);
-    if (signal === 'SIGTERM') {
-      this.#terminate();
-      if (lost === undefined) this.#stop();
-    } else if (ProcessFamily.isForeground && FROM_TERMINAL.includes(signal)) return;
-    else if (isService && signal !== 'SIGINT') this.#family.child.kill(signal);
-    else this.#family.forward(signal);
-  }
-
-  #endBy(signal: NodeJS.Signals): void {
-    this.#endedBy = signal;
-    clearTimeout(this.#outlived);
-    // A service that outlives the signal was not told to stop: Java prints its threads on SIGQUIT.
-    if (this.#program.isService === true && !this.#wasTerminated && signal !== 'SIGTERM')
-      this.#outlived = setTimeout(() => {
-        if (!this.#wasTerminated) this.#endedBy = undefined;
-      }, STOP_MS).unref();
+    this.#step({ type: 'signal', signal, isShell: this.#family?.isShell === true });
   }
 
   async toItsEnd(): Promise<Ran> {
-    const { lost } = this.#program;
-    if (lost?.aborted === true) this.#stop();
-    lost?.addEventListener('abort', this.#stop);
+    const { changes, environment, graceMs, lock } = this.#program;
+    const lose = (): void => this.#step({ type: 'lost', withinMs: lock?.expiresInMs ?? 0 });
+    // Install the Ctrl-Z handler first, so the program never runs without it.
+    if (!ProcessFamily.isForeground) process.on('SIGTSTP', this.#suspend);
+    // The watchdog learns of a renewal well before the lease that it knows can end.
+    const limiting = lock && setInterval(this.#limit, Math.min(graceMs / 3, LONGEST_TIMER_MS));
+    lock?.signal.addEventListener('abort', lose);
     try {
-      const status = await this.#exit();
-      // Clean up only after a signal: a normal exit may deliberately leave a server running.
-      if (this.#endedBy !== undefined || this.#family.child.signalCode !== null) {
-        // Ctrl-C reached the descendants too, so give them time to clean up.
-        if (this.#endedBy !== undefined && !this.#wasTerminated) await this.#allEnd();
-        this.#stop();
-      }
-      await this.#stopped;
-      return { status, endedBy: this.#endedBy };
+      return await new Promise<Ran>((resolve, reject) => {
+        this.#settle = { resolve, reject };
+        if (lock?.signal.aborted === true) lose();
+        const version = { name: changes?.name ?? '', environment };
+        this.#step({ type: 'change', version, delayMs: 0, trialMs: 0 });
+        changes?.follow((change) => this.#step({ type: 'change', ...change }));
+      });
     } finally {
-      this.#family.dismissGuard();
-      lost?.removeEventListener('abort', this.#stop);
+      this.#settle = undefined;
+      clearInterval(limiting);
+      clearTimeout(this.#timer);
+      this.#family?.watchdog?.dismiss();
+      lock?.signal.removeEventListener('abort', lose);
       process.off('SIGTSTP', this.#suspend);
     }
   }
 
-  /** On Ctrl-Z, suspends the child program too, since a suspended `synod` cannot renew its lock. */
-  readonly #suspend = (): void => {
-    this.#family.signalAll('SIGSTOP');
-    process.once('SIGCONT', () => this.#family.signalAll('SIGCONT'));
-    process.kill(process.pid, 'SIGSTOP');
-  };
-
-  #terminate(): void {
-    this.#wasTerminated = true;
-    this.#family.signalAll('SIGTERM');
-    // A suspended process cannot handle SIGTERM until it is resumed.
-    this.#family.signalAll('SIGCONT');
+  #step(input: Input): void {
+    if (this.#settle === undefined) return;
+    try {
+      for (const effect of this.#supervisor.step(performance.now(), input)) this.#carryOut(effect);
+    } catch (error) {
+      return this.#settle.reject(error);
+    }
+    clearTimeout(this.#timer);
+    const waitMs = this.#supervisor.dueAtMs - performance.now();
+    this.#timer = setTimeout(this.#look, Math.max(0, Math.min(waitMs, LONGEST_TIMER_MS)));
   }
 
-  readonly #stop = (): void => {
-    this.#stopped ??= this.#endAll();
-  };
-
-  async #endAll(): Promise<void> {
-    // Send SIGTERM only once: on a second one, many programs exit without cleaning up.
-    if (!this.#wasTerminated) this.#terminate();
-    if (await this.#allEnd()) return;
-    this.#out.note(
-      `synod: the command did not end within ${STOP_MS / 1000} s of SIGTERM; killing it`,
-    );
-    if (await this.#allEnd('SIGKILL')) return;
-    const left = this.#family.members().join(' ');
-    this.#out.note(`synod: these processes of the command could not be killed; end them: ${left}`);
-  }
-
-  /** Returns whether all processes exit in time. Repeats `signal` to catch newly started ones. */
-  async #allEnd(signal?: NodeJS.Signals): Promise<boolean> {
-    const untilMs = performance.now() + STOP_MS;
-    for (;;) {
-      if (signal !== undefined) this.#family.signalAll(signal);
-      if (this.#family.members().length === 0) return true;
-      if (performance.now() >= untilMs) return false;
-      await sleep(POLL_MS);
+  #carryOut(effect: Effect): void {
+    switch (effect.type) {
+      case 'start':
+        return this.#start(effect.version);
+      case 'signal':
+        return this.#family?.signal(effect.signal, effect.to);
+      case 'announce': {
+        const announced = (): void => this.#step({ type: 'announced' });
+        return void this.#program.beforeStop?.().then(announced, announced);
+      }
+      case 'note':
+        return this.#out.note(effect.text);
+      case 'end':
+        return this.#settle?.resolve({ status: effect.status, endedBy: effect.endedBy });
     }
   }
 
-  #exit(): Promise<number> {
+  #start({ environment }: Version): void {
+    const { graceMs, input, isService = false, lock, words } = this.#program;
+    const watchedMs = lock !== undefined || isService ? graceMs : undefined;
+    this.#family?.watchdog?.dismiss();
+    this.#family = new ProcessFamily(words, environment, input !== undefined, watchedMs);
+    this.#limit();
     const { child } = this.#family;
-    const [command = ''] = this.#program.words;
-    return new Promise((resolve, reject) => {
-      child.once('exit', (code, signal) =>
-        resolve(signal === null ? (code ?? 0) : statusOf(signal)),
-      );
-      child.once('error', (error: NodeJS.ErrnoException) => {
-        if (error.code === 'ENOENT') {
-          this.#out.note(`synod: there is no command "${command}"`);
-          const shell = shellCommand(['sh', '-c', command]);
-          if (/\s/.test(command)) this.#out.note(`  to run a shell command line, use:  ${shell}`);
-          resolve(NOT_FOUND);
-        } else if (error.code === 'EACCES') {
-          this.#out.note(`synod: "${command}" cannot be run: it is not executable`);
-          resolve(NOT_EXECUTABLE);
-        } else reject(error);
-      });
+    child.stdin?.on('error', () => undefined).end(input);
+    child.once('exit', (code, signal) => {
+      const status = signal === null ? (code ?? 0) : statusOf(signal);
+      this.#step({ type: 'exit', status, isBySignal: signal !== null });
     });
+    child.once('error', (error) => this.#notStarted(error));
   }
+
+  #notStarted(error: NodeJS.ErrnoException): void {
+    const [command = ''] = this.#program.words;
+    if (error.code === 'ENOENT') {
+      this.#out.note(`synod: there is no command "${command}"`);
+      const shell = shellCommand(['sh', '-c', command]);
+      if (/\s/.test(command)) this.#out.note(`  to run a shell command line, use:  ${shell}`);
+    } else if (error.code === 'EACCES')
+      this.#out.note(`synod: "${command}" cannot be run: it is not executable`);
+    else return this.#settle?.reject(error);
+    const status = error.code === 'ENOENT' ? NOT_FOUND : NOT_EXECUTABLE;
+    this.#step({ type: 'exit', status, isBySignal: false });
+  }
+
+  readonly #look = (): void => {
+    const family = this.#family;
+    this.#step({ type: 'look', program: family?.child.pid ?? 0, members: family?.members() ?? [] });
+  };
+
+  readonly #limit = (): void => {
+    const { lock } = this.#program;
+    if (lock !== undefined) this.#family?.watchdog?.killAfter(lock.expiresInMs);
+  };
+
+  /** On Ctrl-Z, suspends the child program too, since a suspended `synod` cannot renew its lock. */
+  readonly #suspend = (): void => {
+    this.#family?.signal('SIGSTOP', 'all');
+    process.once('SIGCONT', () => this.#family?.signal('SIGCONT', 'all'));
+    process.kill(process.pid, 'SIGSTOP');
+  };
 }

@@ -39,6 +39,7 @@ interface Change {
 
 /** Maximum size of `SYNOD_VALUE`: Linux limits an environment variable to 128 KiB, with its name. */
 const MAX_VALUE_BYTES = 131_000;
+const GRACE_MS = 5_000;
 
 export async function watch(call: Call<WatchOptions>): Promise<number> {
   const { options, program, session } = call;
@@ -181,6 +182,7 @@ function programFor({ options, program, session }: Call<WatchOptions>, change: C
   return {
     words: program,
     input: value,
+    graceMs: GRACE_MS,
     environment: {
       ...session.environment,
       SYNOD_EVENT: type,
