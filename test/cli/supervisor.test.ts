@@ -77,12 +77,12 @@ test('under any orders, no two runs overlap, and no process is hurried or left b
       }
       const startsBefore = tree.starts.length;
       tree.step(input);
-      if (stoppedAtMs <= tree.nowMs) expect(tree.starts).toHaveLength(startsBefore);
+      expect(stoppedAtMs <= tree.nowMs && tree.starts.length > startsBefore).toBe(false);
     }
     tree.wait(CALM_MS);
 
-    if (goneByMs < Infinity) expect(tree.ended).toBeDefined();
-    if (tree.ended?.endedBy !== undefined) expect(tree.alive).toEqual([]);
+    expect(goneByMs < Infinity && tree.ended === undefined).toBe(false);
+    expect(tree.ended?.endedBy === undefined ? [] : tree.alive).toEqual([]);
     for (const [index, { atMs, processes }] of tree.starts.entries()) {
       const [program] = processes;
       expect(atMs).toBeLessThanOrEqual(stoppedAtMs);
@@ -95,7 +95,7 @@ test('under any orders, no two runs overlap, and no process is hurried or left b
         const terms = got(one, 'SIGTERM');
         expect(terms.length).toBeLessThanOrEqual(one === program ? Math.max(1, orders) : 1);
         // A server stops its own workers.
-        if (terms[0]?.hadParent === true) expect(one.parent?.behaviour.isShell).toBe(true);
+        expect(terms[0]?.hadParent === true && one.parent?.behaviour.isShell !== true).toBe(false);
         for (const kill of got(one, 'SIGKILL'))
           expect(kill.atMs).toBeGreaterThanOrEqual(
             Math.min(killFromMs, stopBeganMs + rules.graceMs),
@@ -119,7 +119,8 @@ test('whatever the keys go through, the last version runs if it can, or else one
     const wanted = steps.at(-1)?.[1].version;
     expect(tree.ended).toBeUndefined();
     expect(last?.processes[0].isAlive).toBe(true);
-    if (wanted?.environment.CRASH === undefined) expect(last?.version).toEqual(wanted);
+    const isGood = wanted?.environment.CRASH === undefined;
+    expect(last?.version.name === wanted?.name).toBe(isGood);
     // A bad version costs its own start, and that of the way back.
     expect(tree.starts.length).toBeLessThanOrEqual(1 + 2 * steps.length);
     for (const { atMs } of tree.starts.slice(1))
