@@ -8,14 +8,22 @@
 import { checkOptions, FUNCTION, type Kinds, NUMBER, TEXT } from './arguments.ts';
 import { asError, notify } from './callbacks.ts';
 import { Cutoff, pause } from './cutoff.ts';
-import { ConditionFailed, HistoryGone, LeaseLost, SynodError, Unavailable } from './errors.ts';
+import { durationMs } from './duration.ts';
+import {
+  ConditionFailed,
+  HistoryGone,
+  LeaseLost,
+  NotAllowed,
+  SynodError,
+  Unavailable,
+} from './errors.ts';
 import { RELEASE_MS } from './holding.ts';
 import { Item } from './item.ts';
 import { objectOf } from './json.ts';
 import { KeySpace } from './key-space.ts';
 import { grantLease, Lease, type LeaseOptions } from './lease.ts';
 import { type Key, Keyed, keyField } from './names.ts';
-import { CALL, type ConditionOptions, TIME } from './options.ts';
+import { CALL, FLAG, type ConditionOptions, TIME } from './options.ts';
 import { type Content, hasBody, RegisteredValue } from './registered-value.ts';
 import { type CallOptions, type Requests, throwIfEnded } from './requests.ts';
 import { KV } from './routes/kv.ts';
@@ -30,6 +38,11 @@ export interface RegisterOptions extends LeaseOptions {
    */
   readonly waitMs?: number | undefined;
   readonly contentType?: string | undefined;
+  /**
+   * Takes over a key that has the same value, without a gap, once its lease has missed a renewal.
+   * For a value that names this process, such as its address.
+   */
+  readonly takeOver?: boolean | undefined;
   /** Called when the lease is lost, or somebody else has deleted or overwritten the key. */
   readonly onLost?: ((error: Error) => void) | undefined;
   /** Called when the key is registered again after a loss. */
@@ -53,12 +66,15 @@ interface Sent {
 interface Found {
   readonly item: Item | undefined;
   readonly revision: number;
+  /** How long until `takeOver` applies to the key, unless its lease is renewed. */
+  readonly takeOverInMs?: number | undefined;
 }
 
 export const REGISTER: Kinds<RegisterOptions> = {
   ttlMs: NUMBER,
   waitMs: TIME,
   contentType: TEXT,
+  takeOver: FLAG,
   onLost: FUNCTION,
   onRestored: FUNCTION,
   ...CALL,
@@ -68,6 +84,9 @@ const REFUSED = { outcome: 'not_applied', retryable: false } as const;
 const TTL_MS = 10_000;
 const AGAIN_MS = 100;
 const FAILED_MS = 1_000;
+const SHORTEST_CALL_MS = 500;
+/** A lease is renewed with two thirds of its TTL left. At this share, a renewal was missed. */
+const ABANDONED = 1 / 3;
 /** The key is read at least this often, in case a watch misses that the cluster was replaced. */
 const REREAD_MS = 60_000;
 const REMEMBERED_WRITES = 16;
@@ -240,14 +259,25 @@ export class Registration<Value = unknown> implements AsyncDisposable {
       try {
         if (found !== undefined) await this.#untilChange(found, REREAD_MS, this.#idle.signal);
         this.#idle = new AbortController();
-        found = await this.#reconcile({ signal });
+        found = await this.#reconcile({ signal, timeoutMs: this.#hurriedMs });
         await pause(AGAIN_MS, signal, this.#idle.signal);
       } catch (error) {
         found = undefined;
         if (!this.#isRegistered && !signal.aborted) this.#error = asError(error);
-        await pause(FAILED_MS, signal, this.#idle.signal);
+        const isUrgent = this.#hurriedMs !== undefined && isPassing(error);
+        await pause(isUrgent ? AGAIN_MS : FAILED_MS, signal, this.#idle.signal);
       }
     }
+  }
+
+  /**
+   * The timeout of a request while the key may still be under a lease that we have lost. After an
+   * outage, that lease has about two thirds of its TTL left, and the key must move in that time.
+   */
+  get #hurriedMs(): number | undefined {
+    if (this.#own === undefined || this.#isRegistered) return undefined;
+    const { ttlMs = TTL_MS } = this.#options;
+    return Math.min(this.#requests.timeoutMs, Math.max(SHORTEST_CALL_MS, ttlMs / 4));
   }
 
   /** Reads the key, after writing it if that is needed. */
@@ -265,24 +295,26 @@ export class Registration<Value = unknown> implements AsyncDisposable {
         this.#value.refused(content, notOurs(found.item));
       return found;
     } catch (error) {
-      const isPassing =
-        error instanceof LeaseLost || (error instanceof SynodError && error.retryable);
-      if (isPassing) this.#value.obstacle = asError(error);
+      if (isPassing(error)) this.#value.obstacle = asError(error);
       else this.#value.refused(content, asError(error));
       throw error;
     }
   }
 
   /** A lease that we have lost may outlive an outage. Its key is taken over without a gap. */
-  #needsWrite({ item }: Found): boolean {
-    if (item === undefined) return true;
+  #needsWrite({ item, takeOverInMs }: Found): boolean {
+    if (item === undefined || takeOverInMs === 0) return true;
     return this.#own !== undefined && !(this.#isRegistered && this.#value.isIn(item));
   }
 
   async #read(call: CallOptions): Promise<Found> {
     const found = await read(this.#requests, this.#entry.key, call);
-    this.#see(found.item);
-    return found;
+    const { item, revision } = found;
+    this.#see(item);
+    const mayTakeOver = String(this.#options.takeOver) === 'true' && this.#own === undefined;
+    if (!mayTakeOver || item?.lease === undefined || !hasBody(item, this.#value.latest))
+      return found;
+    return { item, revision, takeOverInMs: await untilAbandoned(this.#requests, item.lease, call) };
   }
 
   #see(item: Item | undefined): void {
@@ -339,7 +371,7 @@ export class Registration<Value = unknown> implements AsyncDisposable {
   async #untilChange(found: Found, limitMs: number, signal?: AbortSignal): Promise<void> {
     if (this.#needsWrite(found)) return;
     const wait = new Cutoff(this.#life.signal, this.#lease && Lease.endOf(this.#lease), signal);
-    wait.limit(Math.min(limitMs, REREAD_MS));
+    wait.limit(Math.min(limitMs, found.takeOverInMs ?? Infinity, REREAD_MS));
     const options = { key: this.#entry.key, since: found.revision, signal: wait.signal };
     try {
       for await (const { item } of new Watch(this.#requests, options, new KeySpace())) {
@@ -381,6 +413,26 @@ async function read(requests: Requests, key: Key, call: CallOptions): Promise<Fo
     if (!isAbsent || error.revision === undefined) throw error;
     return { item: undefined, revision: error.revision };
   }
+}
+
+/** `undefined` if the lease has ended, or is another token's. Then its key is left to expire. */
+async function untilAbandoned(
+  requests: Requests,
+  lease: string,
+  call: CallOptions,
+): Promise<number | undefined> {
+  try {
+    const request = LEASES.get(lease, call);
+    const { remaining, ttl } = request.parse(await requests.ask({ endsFirst: true, ...request }));
+    return Math.max(0, durationMs(remaining) - ABANDONED * durationMs(ttl));
+  } catch (error) {
+    if (error instanceof NotAllowed || error instanceof LeaseLost) return undefined;
+    throw error;
+  }
+}
+
+function isPassing(error: unknown): boolean {
+  return error instanceof LeaseLost || (error instanceof SynodError && error.retryable);
 }
 
 function keyId(key: Key): string {

@@ -17,6 +17,12 @@ interface Version {
   readonly changed: readonly string[];
 }
 
+interface Leased {
+  readonly ttlMs: number;
+  readonly untilMs: number;
+  readonly timer: NodeJS.Timeout;
+}
+
 interface Stream {
   readonly secret: string;
   /** Cuts the stream off, if a replica would after the latest change of access. */
@@ -29,7 +35,7 @@ const ITEM = { contentType: 'text/plain', createRevision: 1, version: 1 };
 
 export class ModelCluster {
   readonly versions: Version[] = [];
-  readonly leases = new Map<string, { readonly ttlMs: number; timer: NodeJS.Timeout }>();
+  readonly leases = new Map<string, Leased>();
   /** Puts of clients that had no lease, or replaced a value with another first word. */
   readonly overwrites: string[] = [];
   readonly streams = new Set<Stream>();
@@ -178,16 +184,25 @@ export class ModelCluster {
     }
     const lease = this.leases.get(id);
     if (lease === undefined) return this.#problem(404, 'lease_expired');
+    const remaining = `${Math.ceil(lease.untilMs - performance.now())}ms`;
+    if (method === 'GET') return this.#json({ id, ttl: `${lease.ttlMs}ms`, remaining });
     if (method === 'DELETE') this.revoke(id);
     else this.#renew(id, lease.ttlMs);
     return this.#json({});
   }
 
-  #renew(id: string, ttlMs: number): void {
+  /** Nothing arrives for so long, and the time of the leases stands still. */
+  halt(ms: number): void {
+    this.silentUntilMs = performance.now() + ms;
+    for (const [id, { ttlMs, untilMs }] of this.leases)
+      this.#renew(id, ttlMs, untilMs - performance.now() + ms);
+  }
+
+  #renew(id: string, ttlMs: number, leftMs = ttlMs * (this.#fails() ? 3 : 1)): void {
     clearTimeout(this.leases.get(id)?.timer);
     // Time without a leader does not count, so a lease can outlive its owner's trust in it.
-    const timer = setTimeout(() => this.revoke(id), ttlMs * (this.#fails() ? 3 : 1));
-    this.leases.set(id, { ttlMs, timer });
+    const timer = setTimeout(() => this.revoke(id), leftMs);
+    this.leases.set(id, { ttlMs, untilMs: performance.now() + leftMs, timer });
   }
 
   #watch(query: URLSearchParams, { headers, signal }: PlainRequest): PlainResponse {

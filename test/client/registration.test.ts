@@ -76,7 +76,10 @@ test('a live owner keeps its key, even against the same value', async () => {
 function startModel() {
   useFakeClock();
   const cluster = new ModelCluster(new Random(1));
-  const values = () => cluster.versions.slice(1).map(({ keys }) => keys.get('k')?.value);
+  const values = () =>
+    cluster.versions
+      .filter(({ changed }) => changed.includes('k'))
+      .map(({ keys }) => keys.get('k')?.value);
   return { cluster, store: connect(A, { fetch: cluster.fetch }), values };
 }
 
@@ -104,6 +107,54 @@ test('a key whose lease outlives an outage moves to a new lease without a gap', 
   expect(me.error?.name).toBe('LeaseLost');
   await vi.advanceTimersByTimeAsync(10_000);
   expect([me.isRegistered, values()]).toEqual([true, ['anna', 'anna']]);
+});
+
+test.each([2_000, 10_000])('no outage leaves a gap in a key with a TTL of %i ms', async (ttlMs) => {
+  const { cluster, store, values } = startModel();
+  const registering = store.register('k', 'anna', { ttlMs });
+  await vi.advanceTimersByTimeAsync(500);
+  const me = await registering;
+  for (let outageMs = 100; outageMs < 40_000; outageMs += 617) {
+    cluster.halt(outageMs);
+    await vi.advanceTimersByTimeAsync(outageMs + 2 * ttlMs + 113);
+    expect([outageMs, me.isRegistered, ...new Set(values())]).toEqual([outageMs, true, 'anna']);
+  }
+});
+
+test.each([
+  ['the same value, without a gap', 'anna', ['anna', 'anna']],
+  ['another value, only once it has expired', 'bert', ['bert', undefined, 'anna']],
+])('`takeOver` replaces a dead owner with %s', async (_, body, expected) => {
+  const { store, values } = startModel();
+  const restarted = store.leases.grant('10000ms').then(async ({ id }) => {
+    await store.request('PUT', '/v1/kv/k', { body, query: { lease: id } });
+    return store.register('k', 'anna', { takeOver: true });
+  });
+  await vi.advanceTimersByTimeAsync(10_500);
+  expect([(await restarted).isRegistered, values()]).toEqual([true, expected]);
+});
+
+test('`takeOver` leaves a live owner alone', async () => {
+  const { store, values } = startModel();
+  const options = { takeOver: true, waitMs: 60_000 };
+  const second = store
+    .register('k', 'anna', options)
+    .then(() => store.register('k', 'anna', options))
+    .catch(String);
+  await vi.advanceTimersByTimeAsync(61_000);
+  expect([await second, values()]).toEqual([expect.stringContaining('live owner'), ['anna']]);
+});
+
+test('`takeOver` leaves no gap if a restore brings the key back under an earlier lease', async () => {
+  const { cluster, store, values } = startModel();
+  const registering = store.register('k', 'anna', { takeOver: true });
+  await vi.advanceTimersByTimeAsync(500);
+  const earlier = store.leases.grant('10000ms');
+  await vi.advanceTimersByTimeAsync(500);
+  cluster.write([['k', 'anna']], (await earlier).id);
+  cluster.revoke('1');
+  await vi.advanceTimersByTimeAsync(30_000);
+  expect([(await registering).isRegistered, new Set(values())]).toEqual([true, new Set(['anna'])]);
 });
 
 test.each(['set', 'update'])('the value from `%s` comes back after a loss', async (call) => {
