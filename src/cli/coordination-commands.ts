@@ -1,6 +1,6 @@
 /** Declares the lock and lease commands, with their options and help. */
 import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
-import { declare, runs } from './command-tree.ts';
+import { declare, runs, withoutCurl } from './command-tree.ts';
 
 export function addCoordinationCommands(program: StrictCommand): void {
   const lock = declare(
@@ -58,6 +58,36 @@ export function addCoordinationCommands(program: StrictCommand): void {
       ).allowEmpty(),
     );
   runs(withGrace(elect), async () => (await import('./coordination/elect.ts')).elect);
+
+  const register = declare(
+    program,
+    {
+      usage: 'register KEY VALUE [[--] COMMAND]',
+      summary: 'keep a key while COMMAND runs, or until Ctrl-C',
+      description:
+        'COMMAND starts at once, and no failure of the cluster stops it. With a check, the key is there ' +
+        'only while that passes. At a stop, the key goes first. The token needs "write" on the key ' +
+        'and on leases:own.',
+      examples: [
+        ['register web/1 10.0.0.1:80 -- ./server', ''],
+        ['register db/1 db1:5432 --check-tcp db1:5432', 'runs elsewhere'],
+      ],
+    },
+    '<key>',
+    '<value>',
+    '[command...]',
+  )
+    .option('--ttl <time>', 'how long the key lasts if this machine fails', '10s')
+    .option('--check-http <url>', 'passes with a status below 400')
+    .option('--check-tcp <host:port>', 'passes if it can connect')
+    .option('--check <command>', 'a shell command line, which passes with status 0')
+    .option('--check-interval <time>', 'the pause between checks (default: 2s)')
+    .option('--check-timeout <time>', 'how long a check may take (default: 2s)')
+    .option('--check-failures <N>', 'how many in a row remove the key (default: 3)')
+    .option('--drain <time>', "from the key's removal to COMMAND's signal (default: 2s)")
+    .without('--json', '"register" prints no data');
+  withGrace(withoutCurl(register), '30s');
+  runs(register, async () => (await import('./coordination/register.ts')).register);
 
   const lease = declare(program, {
     usage: 'lease grant|renew|...',

@@ -77,6 +77,7 @@ test.each(TREE)('$name uses one more word, or refuses it by name', ({ full, name
     init: /"args":\["hosts","surplus"\]/,
     lock: /"program":\["surplus"\]/,
     elect: /"program":\["surplus"\]/,
+    register: /"program":\["surplus"\]/,
   };
   const refusal = /too many arguments: "surplus"|unknown command 'surplus'/;
   expect(outcome(...full, 'surplus')).toMatch(uses[name] ?? refusal);

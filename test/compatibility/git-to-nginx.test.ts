@@ -1,16 +1,17 @@
-/** Follows docs/guide/git-to-nginx.md with a real nginx, under requests and while the leader dies. */
+/** Follows docs/guide/git-to-nginx.md with a real nginx, under requests and through failures. */
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { connect } from '../../src/client/client.ts';
 import { freePorts } from '../../src/dev/processes/ports.ts';
 import { findProgram } from '../harness/compatibility/programs.ts';
 import { MAIN } from '../processes/synod-command.ts';
 import { startCluster } from '../support/cluster.ts';
 import { blocksOf } from '../support/machines.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { until } from '../support/until.ts';
+import { eventually, until } from '../support/until.ts';
 
 const LIMIT_MS = 60_000;
 
@@ -78,9 +79,11 @@ test('nginx answers every request, and never with half of a change', async ({ sk
         response.on('data', (chunk: Buffer) => bodies.add(chunk.toString())).on('close', resolve);
       }).on('error', (error) => resolve(void seen.add(error.message)));
     });
+  let answered = 0;
   const load = (async () => {
-    while (!asking.signal.aborted) await ask();
+    for (; !asking.signal.aborted; answered += 1) await ask();
   })();
+  const moreRequests = (wanted = answered + 20) => until(() => answered >= wanted, LIMIT_MS);
   onTestFinished(() => asking.abort());
 
   const releases = [1, 2, 3, 4, 5, 6].map((at) => `1.1${at}`);
@@ -93,8 +96,44 @@ test('nginx answers every request, and never with half of a change', async ({ sk
   await printed('the check failed with status 1; nginx.conf stays as it is');
   await run(undo);
   await printed('it works again');
-  // The second server ends, and leaves the list.
-  await run('kill %2; while grep -q :8082 nginx.conf; do sleep 0.1; done');
+
+  const read = (name: string) => readFileSync(path.join(cwd, name), 'utf8');
+  const store = connect(env.SYNOD_ENDPOINTS.split(','));
+  onTestFinished(() => store.close());
+  const registered = () =>
+    Promise.all(ports.slice(1).map((port) => store.get(`site/servers/${port}`)));
+  const listed = (isSo: boolean) =>
+    eventually(() => read('nginx.conf').includes(`:${ports[2]};`) === isSo);
+
+  // All replicas are down for longer than the TTL. A key that was gone would be created anew.
+  const before = await registered();
+  await cluster.kill();
+  for (const port of ports.slice(1))
+    await eventually(() => read(`web-${port}.log`).includes('could not be renewed in time'));
+  await moreRequests();
+  await cluster.start();
+  await eventually(async () => {
+    const { items } = await store.leases.list();
+    return !items.some(({ id }) => before.some((item) => item?.lease === id));
+  });
+  expect(await registered()).toMatchObject(
+    before.map((item) => ({ createRevision: item?.createRevision ?? NaN })),
+  );
+
+  // A request that has reached the frozen server waits for it, so others show that nginx serves.
+  await run('frozen=$(pgrep -P "$(jobs -p %2)" -f "^[^ ]*python3 -m"); kill -STOP $frozen');
+  await listed(false);
+  await run('until curl --fail --silent --max-time 1 http://127.0.0.1:8080; do :; done');
+  await run('kill -CONT $frozen');
+  await listed(true);
+  bodies.clear();
+  await until(() => bodies.size === 2, LIMIT_MS);
+
+  await run('second=$(jobs -p %2); kill $second; wait $second || test $? = 143');
+  await listed(false);
+  await moreRequests();
+  // nginx would hide a server that ended too early by trying the other, but it would log that.
+  expect(read('error.log')).not.toContain('upstream');
   asking.abort();
   await load;
   await run(stop);

@@ -11,7 +11,7 @@ export interface Words {
   readonly args: readonly string[];
   /** Whether the last argument came after `--`. */
   readonly isAfterDashes?: boolean;
-  /** The program and arguments that `lock`, `elect` or `watch` runs. Empty for other commands. */
+  /** The program and arguments that a command such as `lock` runs. Empty for other commands. */
   readonly program: readonly string[];
   /** Replica settings. Empty unless the command takes settings. */
   readonly settings: readonly Flag[];

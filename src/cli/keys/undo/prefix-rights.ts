@@ -46,7 +46,8 @@ async function isForeign(read: Send, lease: string): Promise<boolean> {
   }
 }
 
-function keyAndLeaseRules({
+/** Converts a rule from the API to the form that the server's checks take. */
+export function keyAndLeaseRules({
   allow,
   keys,
   keys64,
