@@ -62,10 +62,11 @@ export function addCoordinationCommands(program: StrictCommand): void {
   const register = declare(
     program,
     {
-      usage: 'register KEY VALUE [[--] COMMAND]',
-      summary: 'keep a key while COMMAND runs, or until Ctrl-C',
+      usage: 'register KEY VALUE | KEY VALUE [--] COMMAND',
+      summary: 'keep a key while a service runs',
       description:
-        'COMMAND starts at once, and no failure of the cluster stops it. With a check, the key is there ' +
+        'COMMAND starts at once, and no failure of the cluster stops it. Without one, the key stays ' +
+        'until Ctrl-C. With a check, the key is there ' +
         'only while that passes. At a stop, the key goes first. The token needs "write" on the key ' +
         'and on leases:own.',
       examples: [
