@@ -199,4 +199,5 @@ test('a refusal names all missing rights at once, and the key comes once they ar
   await running.printed('the token lacks "write leases:own"');
   await access('change web --write keys:web/1 leases:own');
   await running.printed('registered "web/1"');
+  expect([(await store.get('web/1'))?.text, running.hasPrinted('stopping')]).toEqual(['v', false]);
 }, 90_000);
