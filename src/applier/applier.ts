@@ -23,7 +23,7 @@ import {
   type View,
   type Write,
 } from '../kv/apply-context.ts';
-import { authorshipOf } from '../kv/authorship.ts';
+import { authorshipOf, claimOf } from '../kv/authorship.ts';
 import { ballotOfBatch, decodeBatch, wallMsOfBatch } from '../kv/batch-codec.ts';
 import { decodeCommand } from '../kv/command-codec.ts';
 import type { CommandId } from '../kv/command-id.ts';
@@ -337,6 +337,7 @@ export class Applier {
     const { quotas, revision, timeMs } = work;
     const { tokens, users } = work.access;
     const owner = rules.leaseOwners ? command.by : undefined;
+    const createdBy = owner && tokens.get(owner.name)?.createdRevision;
     const moment = {
       rules,
       id: command.id,
@@ -347,7 +348,8 @@ export class Applier {
       quotas,
       tokens,
       users,
-      createdBy: owner && tokens.get(owner.name)?.createdRevision,
+      createdBy,
+      claim: rules.lockClaims ? claimOf(command, createdBy) : undefined,
     };
     const goesOn = (bytes: number): boolean => this.#goesOn(bytes);
     const { answer, deferred, timers, writes } = yield* withScans(work, goesOn, (view) => {

@@ -27,7 +27,7 @@ export function addCoordinationCommands(program: StrictCommand): void {
     program,
     {
       usage: 'locks [PREFIX]',
-      summary: 'list the locks that are held',
+      summary: 'list the locks that are held, and their holders',
       examples: [['locks', '']],
     },
     '[prefix]',

@@ -2,7 +2,7 @@
  * State shared by all client commands: the cluster connection, output and error reporting. It is
  * configured from options and environment variables.
  */
-import { type Client, connect, pagesOf, SynodError } from '../client/client.ts';
+import { type Client, connect, LockHeld, pagesOf, SynodError } from '../client/client.ts';
 import { unsent } from '../client/attempt.ts';
 import {
   fetchOf,
@@ -21,6 +21,7 @@ import { curlCommand } from './curl.ts';
 import { parseDuration } from './durations.ts';
 import { CommandError, EXIT, UsageError } from '../process/exit-status.ts';
 import { backupFailure } from './backup/failures.ts';
+import { claimText } from './keys/authorship-text.ts';
 import { variableWarnings } from './misspelled-variables.ts';
 import { Output } from './output.ts';
 import { runningDev } from './running-dev.ts';
@@ -451,6 +452,8 @@ export function failureOf(error: SynodError, undone: string): CommandError {
     return failed(EXIT.notAllowed, `not allowed: ${detail}`, hasExpired ? [] : [hint]);
   }
   if (status === 403) return failed(EXIT.notAllowed, `not allowed: ${detail}`);
+  const holder = error instanceof LockHeld ? claimText(error) : '';
+  if (holder !== '') return failed(EXIT.conditionFailed, `${undone}: ${detail}: ${holder}`);
   if (status === 412 || code === 'lock_held') return failed(EXIT.conditionFailed);
   if (status === 400) return failed(EXIT.usage);
   if (code === 'certificate') {

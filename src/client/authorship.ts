@@ -1,4 +1,4 @@
-/** Who made a revision, and its note. Names, subjects and notes are users' text: escape them. */
+/** Who made a revision or holds a lock. All names and notes are users' text: escape them. */
 
 export interface Author {
   readonly type: 'token' | 'user' | 'expiry';
@@ -16,6 +16,13 @@ export interface Author {
 export interface Authorship {
   readonly author?: Author | undefined;
   readonly note?: string | undefined;
+}
+
+/** Who holds a lock. Each field is absent if the lock has none, or if the caller may not see it. */
+export interface LockClaim {
+  readonly author?: Author | undefined;
+  /** The `process` that the holder has named. */
+  readonly process?: string | undefined;
 }
 
 export interface NoteOptions {

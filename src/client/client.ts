@@ -59,7 +59,7 @@ export {
   Unavailable,
   UnknownOutcome,
 } from './errors.ts';
-export type { Author, Authorship, NoteOptions } from './authorship.ts';
+export type { Author, Authorship, LockClaim, NoteOptions } from './authorship.ts';
 export { Item } from './item.ts';
 export { type Page, pagesOf } from './listing.ts';
 export type { Notice } from './notice.ts';

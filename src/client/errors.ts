@@ -2,6 +2,7 @@
  * The client's error classes. `outcome` says whether a write may have been applied, `retryable`
  * whether a retry may succeed, and `code` is the server's error code (docs/guide/http-api.md).
  */
+import type { Author, LockClaim } from './authorship.ts';
 import { isNotice, type Notice } from './notice.ts';
 
 export type Outcome = 'not_applied' | 'applied' | 'unknown';
@@ -82,8 +83,24 @@ export class HistoryGone extends SynodError {
 }
 
 /** Thrown when another client holds the lock. */
-export class LockHeld extends SynodError {
+export class LockHeld extends SynodError implements LockClaim {
   override readonly name = 'LockHeld';
+
+  /** The token that holds the lock, if it is known. */
+  get author(): Author | undefined {
+    const { author } = this.problem;
+    return isAuthor(author) ? author : undefined;
+  }
+
+  /** The `process` that the holder has named. */
+  get process(): string | undefined {
+    const named = this.problem['process'];
+    return typeof named === 'string' ? named : undefined;
+  }
+}
+
+function isAuthor(value: unknown): value is Author {
+  return typeof value === 'object' && value !== null && 'type' in value;
 }
 
 /** Thrown when a lock or lease is no longer held. The former holder must stop its work. */

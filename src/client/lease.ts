@@ -1,6 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 /** Leases and locks, which renew automatically until released and signal when they are lost. */
-import { kind, type Kinds, NUMBER } from './arguments.ts';
+import { kind, type Kinds, NAME, NUMBER } from './arguments.ts';
 import { pause } from './cutoff.ts';
 import { LeaseLost, LockHeld } from './errors.ts';
 import { Holding, type HoldingOptions } from './holding.ts';
@@ -32,6 +32,8 @@ export interface LockOptions extends LeaseOptions {
    * lock stays yours for this much longer. Defaults to half of `ttlMs`, and at most 5 s.
    */
   readonly graceMs?: number | undefined;
+  /** Names this process to those who look at the lock, in at most 256 bytes. */
+  readonly process?: string | undefined;
 }
 
 export const GRANT: Kinds<GrantOptions & WriteOptions> = { ttlMs: NUMBER, id: LEASE, ...WRITE };
@@ -39,6 +41,7 @@ export const LOCK: Kinds<LockOptions> = {
   ttlMs: NUMBER,
   waitMs: TIME,
   graceMs: kind('a number of at least 0', (ms) => Number.isFinite(ms) && Number(ms) >= 0),
+  process: NAME,
   ...CALL,
 };
 
@@ -192,7 +195,7 @@ async function acquireOnce(
   // The server is to refuse a wrong TTL as it was given.
   const graceMs = ttlMs > 0 ? (options.graceMs ?? defaultGraceMs(ttlMs)) : 0;
   const waitMs = Math.ceil(Math.min(options.waitMs, WAIT_MS));
-  const call = { signal, stayQueued: true, ticket, timeoutMs, waitMs };
+  const call = { process: options.process, signal, stayQueued: true, ticket, timeoutMs, waitMs };
   const acquire = LOCKS.acquire(name, apiDuration(ttlMs + graceMs), call);
   const response = await requests.ask({ endsFirst: true, outlivesToken: true, ...acquire });
   const { fence: number, lease } = acquire.parse(response);

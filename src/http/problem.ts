@@ -97,7 +97,7 @@ export type Json =
   | null
   | Notice
   | readonly Json[]
-  | { readonly [name: string]: Json };
+  | { readonly [name: string]: Json | undefined };
 
 interface ProblemOptions {
   /** Extra fields for the error's JSON body. */

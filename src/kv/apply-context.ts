@@ -3,6 +3,7 @@ import type { LeaseTimers } from './leases/lease-timers.ts';
 import type { Secrets } from './access/token-secrets.ts';
 import type { Users } from './access/users.ts';
 import type { KeptAnswer } from './answer.ts';
+import type { Claim } from './authorship.ts';
 import type { CommandId } from './command-id.ts';
 import type { Item } from './item.ts';
 import type { KeyRange } from './key-range.ts';
@@ -47,6 +48,8 @@ export interface ApplyContext extends Moment {
   readonly quotas?: QuotaLookup;
   /** The owner of the leases that the command creates (`Lease.createdBy`). */
   readonly createdBy?: number | undefined;
+  /** What the lock that the command asks for keeps about its holder. */
+  readonly claim?: Claim | undefined;
   /** All tokens, of which an expired one can make room for a new one. */
   readonly tokens: SharedMap<Secrets>;
 }

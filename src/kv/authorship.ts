@@ -20,9 +20,12 @@ export interface Authorship extends Remarks {
 /** An authorship as it is read. The admin token has no record, and so neither field. */
 export interface KnownAuthorship extends Authorship {
   /** The revision that created the token or user. A later one of the same name has another. */
-  readonly createdRevision?: number;
+  readonly createdRevision?: number | undefined;
   readonly isRemoved?: boolean;
 }
+
+/** Who has asked for a lock. Its note names the process. Unlike an authorship, it is in the state. */
+export type Claim = Omit<KnownAuthorship, 'isExpiry' | 'isRemoved'>;
 
 const EXPIRY: Authorship = { isExpiry: true };
 
@@ -36,6 +39,12 @@ export function authorshipOf({ by, note, operation }: Command): Authorship | und
   if (operation.type === 'expire') return EXPIRY;
   if (by === undefined && note === undefined) return undefined;
   return { isExpiry: false, name: by?.name, subject: by?.subject, note };
+}
+
+export function claimOf(command: Command, createdRevision: number | undefined): Claim | undefined {
+  const { by, note, operation } = command;
+  if (operation.type !== 'lockAcquire' || (by ?? note) === undefined) return undefined;
+  return { name: by?.name, createdRevision, subject: by?.subject, note };
 }
 
 /** Writes both texts, an absent one as the empty string. */

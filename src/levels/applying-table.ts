@@ -16,6 +16,7 @@ export interface SlotRules extends ApplyRules {
   readonly lineage: boolean;
   readonly leaseOwners: boolean;
   readonly authors: boolean;
+  readonly lockClaims: boolean;
 }
 
 function rulesOf(level: Level): SlotRules {
@@ -48,6 +49,8 @@ function rulesOf(level: Level): SlotRules {
     pagedLists: level >= 8,
     // A put with a default content type keeps that of a literal. Before, it replaced it.
     keptTypes: level >= 9,
+    // A lock keeps the sender and the note of the request for it. Before, it kept neither.
+    lockClaims: level >= 9,
   });
 }
 

@@ -10,7 +10,15 @@ import { drawTokenText } from '../../src/api/access/token-text.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { objectOf, textIn } from '../../src/client/json.ts';
 import { layOutCluster } from '../support/cluster.ts';
-import { hasBrowser, LOOKS, sharedBrowser, UiPage, type View, PHONE } from './support/page.ts';
+import {
+  hasBrowser,
+  type Look,
+  LOOKS,
+  sharedBrowser,
+  UiPage,
+  type View,
+  PHONE,
+} from './support/page.ts';
 import { storeOf } from './support/store.ts';
 
 const ADMIN = randomBytes(32).toString('hex');
@@ -58,8 +66,8 @@ async function enter({ tab }: View, token: string): Promise<void> {
   await tab.keyboard.press('Enter');
 }
 
-async function openWith(token: string, route: string): Promise<View> {
-  const view = await page().open(route);
+async function openWith(token: string, route: string, look?: Look): Promise<View> {
+  const view = await page().open(route, look);
   await enter(view, token);
   await view.tab.locator('#token').waitFor({ state: 'detached' });
   return view;
@@ -265,6 +273,37 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
     expect(await mail.tab.locator('tbody tr').count()).toBe(1);
     for (const { id } of [own, foreign]) await admin.leases.revoke(id);
   });
+
+  test.each([
+    [{}, 'Token', 'Process'],
+    [PHONE, '令牌', '进程'],
+  ])(
+    'names the holder of a lock, and hides its token from readers: %j',
+    async (look, token, process) => {
+      const name = `cron-${process.length}`;
+      const writer = await tokenFor(name, [{ allow: 'write', locks: name }]);
+      const reader = await tokenFor(`${name}-reader`, [{ allow: 'read', locks: name }]);
+      await storeOf(page(), writer).locks.acquire(name, '10m', { process: 'web-1 pid 4711' });
+      const named = `${process} web-1 pid 4711`;
+      for (const [secret, shown] of [
+        [writer, `${token} ${name}${named}`],
+        [reader, named],
+      ] as const) {
+        const view = await openWith(secret, 'locks', look);
+        const holders = view.tab.locator('.locks-holder');
+        const expected = expect.stringMatching(`^${shown}`);
+        await holders.waitFor();
+        expect(await holders.allTextContents()).toEqual([expected]);
+        await view.tab.getByRole('link', { name, exact: true }).click();
+        await view.tab.locator('.facts .locks-holder').waitFor();
+        expect(await holders.allTextContents()).toEqual([expected, expected]);
+        await view.shoot(secret === writer ? 'lock-holder' : 'lock-reader');
+        // The page asks for the cluster's status before it knows the rights of the token.
+        view.expectFailures(401, 403);
+        expect(await view.faults()).toEqual([]);
+      }
+    },
+  );
 
   test('says what is wrong with a new token', async () => {
     await tokenFor('taken', []);

@@ -188,7 +188,7 @@ describe.skipIf(!hasBrowser)('locks and leases', () => {
     await view.tab.locator('dialog').getByRole('alert').waitFor();
     await store.put('report', 'still held', { fence });
     await view.press('Cancel');
-    await view.sees(`Fence${fence.number}Lease${lease}`);
+    await view.sees(`Lease ${lease}Fence${fence.number}`);
     await view.press('Release');
     await view.press('Release jobs/报告');
     await view.sees('was released');

@@ -1,7 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { type Client, connect, pagesOf } from '../../src/client/client.ts';
 import { startStore, type StoreFixture } from '../client/store.ts';
-import { addToken, bearer, turnOn } from './access/tokens.ts';
+import { addToken, bearer, revoke, textOf, turnOn } from './access/tokens.ts';
 
 const WAIT_MS = 600_000;
 
@@ -70,6 +70,62 @@ test('the holder is the short text of an election, if the token may read its key
   await turnOn(replica);
   const token = Object.values(bearer('app')).join().replace('Bearer ', '');
   expect(await holders(connect(url, { token }))).toEqual([values.a]);
+});
+
+async function withTokens(): Promise<StoreFixture & { as: (name: string) => Client }> {
+  const fixture = await startStore();
+  const { replica, url } = fixture;
+  for (const name of ['anna', 'ben'])
+    await addToken(replica, name, [{ allow: 'write', locks: '' }]);
+  await addToken(replica, 'reader', [{ allow: 'read', locks: '' }]);
+  await addToken(replica, 'auditor', [
+    { allow: 'read', locks: '' },
+    { allow: 'read', access: true },
+  ]);
+  await turnOn(replica);
+  return { ...fixture, as: (name) => connect(url, { token: textOf(name) }) };
+}
+
+test('a lock names its process, and its token to those who may take it or read `access`', async () => {
+  const { as, replica } = await withTokens();
+  const process = '主机 "1", 100%';
+  await as('anna').locks.acquire('job', '1h', { process });
+  const author = { type: 'token', name: 'anna', createdRevision: expect.any(Number) };
+  for (const name of ['ben', 'auditor', 'reader']) {
+    const { locks } = as(name);
+    for (const lock of [await locks.get('job'), ...(await locks.list()).items])
+      expect([lock.author, lock.process]).toEqual([
+        name === 'reader' ? undefined : author,
+        process,
+      ]);
+  }
+  for (const waitMs of [0, 1]) {
+    const refused = as('ben').locks.acquire('job', '1h', { waitMs });
+    await expect(refused).rejects.toMatchObject({ code: 'lock_held', author, process });
+  }
+  await revoke(replica, 'anna');
+  await addToken(replica, 'anna', []);
+  expect((await as('ben').locks.get('job')).author).toEqual({ ...author, removed: true });
+});
+
+test('a lock that passes to a waiter names the waiter', async () => {
+  const { as } = await withTokens();
+  const { locks } = as('anna');
+  const { fence } = await locks.acquire('job', '1h', { process: 'first' });
+  const next = as('ben').locks.acquire('job', '1h', { process: 'second', waitMs: WAIT_MS });
+  await expect.poll(async () => (await locks.list()).items[0]?.waiters).toBe(1);
+  await locks.release({ name: 'job', number: fence });
+  await next;
+  expect(await locks.get('job')).toMatchObject({ author: { name: 'ben' }, process: 'second' });
+});
+
+test.for(['', '%', '%ff', 'x'.repeat(257)])('the process %j is refused', async (value) => {
+  const { store } = await startStore();
+  const headers = { 'content-type': 'application/json', 'synod-process': value };
+  await expect(
+    store.request('POST', '/v1/locks/job', { headers, body: '{"ttl":"1h"}' }),
+  ).rejects.toMatchObject({ code: 'invalid_header' });
+  expect((await store.locks.list()).items).toEqual([]);
 });
 
 test('a page with long queues ends early, and the next one continues it', async () => {

@@ -10,6 +10,7 @@ import {
   isLost,
   type LockOptions,
   lostBy,
+  PROCESS,
   termsOf,
   untilSignal,
 } from './lock.ts';
@@ -75,7 +76,9 @@ async function win({ args, options, session }: Call<ElectOptions>): Promise<Elec
   const terms = termsOf(options);
   for (;;) {
     try {
-      return await session.reach(() => session.client.elect(name, value, terms));
+      return await session.reach(() =>
+        session.client.elect(name, value, { ...terms, process: PROCESS }),
+      );
     } catch (error) {
       if (!session.wasReached || !isOutage(error)) throw error;
       session.out.note(`synod: ${error.message}; standing for election again`);

@@ -1,10 +1,12 @@
 /** `synod lock` and `synod locks`. */
+import { hostname } from 'node:os';
 import type { Lock } from '../../client/client.ts';
 import { defaultGraceMs } from '../../client/lease.ts';
 import { messageOf } from '../../runtime/errors.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWait, parseDuration } from '../durations.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
+import { claimText } from '../keys/authorship-text.ts';
 import { withPrograms } from './run-program.ts';
 
 export interface LockOptions {
@@ -12,6 +14,9 @@ export interface LockOptions {
   readonly grace?: string;
   readonly wait?: string;
 }
+
+/** How a lock names this process as its holder. */
+export const PROCESS = `${hostname()} pid ${process.pid}`;
 
 const SHORTEST_GRACE_MS = 100;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
@@ -26,7 +31,9 @@ export async function lock({
   const { out } = session;
   const terms = termsOf(options);
   const waitMs = options.wait === undefined ? undefined : parseWait('--wait', options.wait);
-  const held = await session.reach(() => session.client.lock(name, { ...terms, waitMs }));
+  const held = await session.reach(() =>
+    session.client.lock(name, { ...terms, waitMs, process: PROCESS }),
+  );
   const environment = { ...session.environment, SYNOD_FENCE: fenceOf(held) };
   let status: number = EXIT.done;
   if (program.length === 0) {
@@ -100,19 +107,21 @@ export async function locks({ args: [prefix], session }: Call<object>): Promise<
     'FENCE',
     'LEASE',
     'ENDS IN',
-    ...(out.isTerminal ? ['WAITERS', 'HOLDER'] : []),
+    ...(out.isTerminal ? ['WAITERS', 'HOLDER', 'VALUE'] : []),
   ];
   let hasHead = true;
   for await (const { items } of session.pages((client, call) =>
     client.locks.list({ prefix, ...call }),
   )) {
-    const rows = items.map(({ fence, holder = '', lease, name, remaining, waiters = '?' }) => [
-      name,
-      `${fence}`,
-      lease,
-      out.duration(remaining),
-      ...(out.isTerminal ? [`${waiters}`, holder] : []),
-    ]);
+    const rows = items.map(
+      ({ fence, holder = '', lease, name, remaining, waiters = '?', ...claim }) => [
+        name,
+        `${fence}`,
+        lease,
+        out.duration(remaining),
+        ...(out.isTerminal ? [`${waiters}`, claimText(claim), holder] : []),
+      ],
+    );
     if (isJson) for (const item of items) out.json(item);
     else out.table(head, rows, { hasHead });
     hasHead = false;

@@ -1,5 +1,5 @@
 /** Formats authors and notes. They are escaped in a pipe too, which often ends in the log of a job. */
-import type { Author } from '../../client/authorship.ts';
+import type { Author, LockClaim } from '../../client/authorship.ts';
 import { printable } from '../../process/terminal-text.ts';
 
 const SHOWN_CHARACTERS = 80;
@@ -8,6 +8,11 @@ export function authorText({ createdRevision, name, removed, subject, type }: Au
   const who = removed ? ['removed', type, name, `of revision ${createdRevision}`] : [type, name];
   const words = [...who, subject === undefined ? undefined : `(${subject})`];
   return printable(words.filter((word) => word !== undefined).join(' '));
+}
+
+/** Who holds a lock, such as `token ci, web-1 pid 4711`. Empty if that is not known. */
+export function claimText({ author, process: named }: LockClaim): string {
+  return [author && authorText(author), named && printable(named)].filter(Boolean).join(', ');
 }
 
 /** A long note is cut on a terminal, where it would wrap and could pass for further lines. */

@@ -1,7 +1,8 @@
 /** `client.leases` and `client.locks`: low-level requests, with no automatic renewal. */
 import { argument, FINITE, NAME, options, TEXT } from '../arguments.ts';
+import type { LockClaim } from '../authorship.ts';
 import type { Page } from '../listing.ts';
-import { nameSegment } from '../names.ts';
+import { encodeName, nameSegment } from '../names.ts';
 import {
   CALL,
   DURATION,
@@ -50,9 +51,11 @@ export interface LockAcquired extends Traced {
   readonly ttl: string;
 }
 
-export interface LockJson extends LockAcquired {
+interface LockRenewed extends LockAcquired {
   readonly remaining: string;
 }
+
+export interface LockJson extends LockRenewed, LockClaim {}
 
 export interface ListedLock extends LockJson {
   /** How many clients wait for the lock, at all replicas. */
@@ -65,6 +68,8 @@ interface AcquireOptions extends TracedOptions, Pick<Request, 'waitMs'> {
   /** Stays in the lock's wait queue after a timeout. Retry with the `LockHeld` error's ticket. */
   readonly stayQueued?: boolean | undefined;
   readonly ticket?: string | undefined;
+  /** Names this process to those who look at the lock. */
+  readonly process?: string | undefined;
 }
 
 export type LeasesMethods = {
@@ -182,7 +187,11 @@ export const LEASES = {
 
 export const LOCKS = {
   acquire: route(
-    [LOCK_NAME, TTL, options({ waitMs: FINITE, stayQueued: FLAG, ticket: TEXT, ...TRACED })],
+    [
+      LOCK_NAME,
+      TTL,
+      options({ waitMs: FINITE, stayQueued: FLAG, ticket: TEXT, process: NAME, ...TRACED }),
+    ],
     (name: string, ttl: string, options: AcquireOptions = {}) => {
       const { stayQueued, ticket, waitMs } = options;
       const body = jsonBody({
@@ -191,7 +200,9 @@ export const LOCKS = {
         ticket,
       });
       const prefer = String(stayQueued) === 'true' ? 'stay-queued' : undefined;
-      const headers = { ...body.headers, ...(prefer && { prefer }) };
+      // It is a header because replicas of 0.8.0 refuse a field that they do not know.
+      const named = options.process && { 'synod-process': encodeName(options.process) };
+      const headers = { ...body.headers, ...(prefer && { prefer }), ...named };
       const request = writeRequest('POST', lockPath(name), options, { ...body, headers, waitMs });
       return returning<LockAcquired>('fence', request);
     },
@@ -208,7 +219,7 @@ export const LOCKS = {
     returning<LockJson>('fence', read(lockPath(name), options)),
   ),
   keepAlive: route([HELD, options(CALL)], (fence: Fence, options?: CallOptions) =>
-    returning<LockJson>('remaining', {
+    returning<LockRenewed>('remaining', {
       ...keepAlive(lockPath(fence.name), options),
       headers: fenceHeader(fence),
     }),

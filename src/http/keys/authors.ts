@@ -41,7 +41,10 @@ export function readCredits(
   });
 }
 
-function authorJson(authorship: KnownAuthorship, mayKnowName: boolean): AuthorJson | undefined {
+export function authorJson(
+  authorship: KnownAuthorship,
+  mayKnowName: boolean,
+): AuthorJson | undefined {
   const { createdRevision, isExpiry, isRemoved, name, subject } = authorship;
   if (isExpiry) return { type: 'expiry' };
   if (name === undefined || !mayKnowName) return undefined;
@@ -55,6 +58,6 @@ function authorJson(authorship: KnownAuthorship, mayKnowName: boolean): AuthorJs
   };
 }
 
-function textOf(bytes: string): string {
+export function textOf(bytes: string): string {
   return Buffer.from(bytes, 'latin1').toString('utf8');
 }

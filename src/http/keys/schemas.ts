@@ -104,7 +104,7 @@ export const authorSchema = z
     removed: z.literal(true).optional().describe('the token or user has been removed since'),
   })
   .describe(
-    'Who made a revision. Names are shown to callers who may read `access`, or may write a key that the response lists for it.',
+    'Who made a revision, or holds a lock. Names are shown to callers who may read `access`, or may write the lock or a key that the response lists for the revision.',
   )
   .register(COMPONENTS, { id: 'Author' });
 

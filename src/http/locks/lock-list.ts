@@ -23,6 +23,7 @@ import { CURSOR, parseQuery, READ_PARAMETERS } from '../request/query.ts';
 import { withCommas } from '../response/json-pieces.ts';
 import { respondInPieces } from '../response/backpressure.ts';
 import { READ_PROBLEMS, READ_HEADERS, type RouteSpec } from '../route-spec.ts';
+import { claimJson } from './lock-claim.ts';
 import { readDetails } from './lock-details.ts';
 import { lockPageSchema } from './schemas.ts';
 
@@ -97,9 +98,10 @@ export function lockJson(exchange: HttpExchange, name: Key, lock: Lock, lease: L
 
 function lockFields(exchange: HttpExchange, name: Key, lock: Lock, lease: Lease): string {
   const remaining = formatDuration(remainingMs(exchange.context.replica, lease.untilMs));
+  const claim = JSON.stringify(claimJson(exchange, name, lock)).slice(1, -1);
   return (
     `${jsonBytesField('name', name)},"fence":${lock.fence},"lease":"${lock.lease}",` +
-    `"ttl":"${formatDuration(lease.ttlMs)}","remaining":"${remaining}"`
+    `"ttl":"${formatDuration(lease.ttlMs)}","remaining":"${remaining}"${claim && `,${claim}`}`
   );
 }
 

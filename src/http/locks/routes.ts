@@ -30,6 +30,7 @@ import { parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.
 import { parseKey } from '../keys/key-in-path.ts';
 import { waitFor } from '../request/waiting.ts';
 import { parseWriteOptions, write } from '../request/write.ts';
+import { parseProcess, refuseWithHolder } from './lock-claim.ts';
 import { lockJson, LOCKS, serveLocks } from './lock-list.ts';
 import {
   acquireLockSchema,
@@ -82,7 +83,7 @@ const ACQUIRE = {
   access: 'useLock',
   pathParameter: LOCK_IN_PATH,
   query: WRITE_PARAMETERS,
-  headers: WRITE_HEADERS,
+  headers: [...WRITE_HEADERS, 'Synod-Process'],
   body: { type: 'json', schema: acquireLockSchema, limit: 'jsonBytes' },
   responses: {
     201: jsonResponse(
@@ -112,7 +113,7 @@ const LOCK = {
   id: 'getLock',
   tag: 'Locks',
   summary: 'See who holds a lock',
-  description: 'The fence of the lock, and the remaining time of its lease.',
+  description: 'The holder and the fence of the lock, and the remaining time of its lease.',
   access: 'readLock',
   pathParameter: LOCK_IN_PATH,
   query: READ_PARAMETERS,
@@ -185,6 +186,8 @@ const FIRST_TICKET_MS = 1_000;
 function serveAcquire(exchange: HttpExchange): void {
   const name = parseKey(exchange);
   const writeOptions = parseWriteOptions(parseQuery(exchange, ACQUIRE.query));
+  const note = parseProcess(exchange);
+  const refuse = refuseWithHolder.bind(undefined, exchange, name);
   if (redirectsToLeader(exchange)) return;
   readJson(exchange, ACQUIRE.body.schema, ({ ticket, ttl: ttlMs, wait = 0 }, body) => {
     const { limits } = exchange.context;
@@ -203,7 +206,7 @@ function serveAcquire(exchange: HttpExchange): void {
       waitMs: queuedMs,
       ...(ticket && { ticket }),
     } as const;
-    write(exchange, operation, { ...writeOptions, body }, (answer, idempotency) => {
+    write(exchange, operation, { ...writeOptions, body, note, refuse }, (answer, idempotency) => {
       if (answer.type === 'lockHeld') return respondHeld(exchange, name, answer);
       if (answer.type !== 'lockQueued') throw new Error(`unexpected answer: ${answer.type}`);
       const { revision, waiter } = answer;
@@ -251,7 +254,7 @@ function leaveQueue(exchange: HttpExchange, place: QueuePlace): void {
     exchange.replay(reply.replay);
     if (reply.type === 'refused') exchange.refuse(unknownOutcome('deadline'));
     else if (reply.answer.type === 'lockHeld') respondHeld(exchange, place.name, reply.answer);
-    else exchange.refuse(lockBusy(0));
+    else refuseWithHolder(exchange, place.name, lockBusy(0), reply.answer.revision);
   });
 }
 

@@ -1,6 +1,7 @@
 /** Request and response schemas for locks. */
 import { z } from 'zod';
 import type { LockTicket } from '../../kv/leases/lease-operations.ts';
+import { authorSchema } from '../keys/schemas.ts';
 import { deleted, id, name, remaining, ttl } from '../leases/schemas.ts';
 import {
   closedObject,
@@ -50,17 +51,24 @@ export const lockAcquiredSchema = z
   .describe('A lock that was acquired.')
   .register(COMPONENTS, { id: 'LockAcquired' });
 
+/** Who holds a lock. Both need level 9. */
+export const CLAIM_FIELDS = {
+  author: authorSchema.optional(),
+  process: z.string().optional().describe('the `Synod-Process` of the holder of the lock'),
+};
+
 export const lockSchema = z
-  .object({ ...heldShape, remaining })
+  .object({ ...heldShape, remaining, ...CLAIM_FIELDS })
   .describe('A lock that is held.')
   .register(COMPONENTS, { id: 'Lock' });
 
-/** The longest value that the list of locks shows as `holder`. */
+/** The longest `process` of a lock, and the longest value that the list shows as `holder`. */
 export const HOLDER_BYTES = 256;
 
 const listedLock = z.object({
   ...heldShape,
   remaining,
+  ...CLAIM_FIELDS,
   waiters: z.int().min(0).describe('how many clients wait for the lock, at all replicas'),
   holder: z
     .string()

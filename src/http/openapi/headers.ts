@@ -62,6 +62,10 @@ export const REQUEST_HEADERS = {
       'gets a `ticket` with its 409, to keep its position. Unknown preferences are ignored.',
     schema: TEXT,
   },
+  'Synod-Process': {
+    description: 'Names the process that asks for the lock: short text, percent-encoded.',
+    schema: TEXT,
+  },
 } as const satisfies Readonly<Record<string, HeaderSpec>>;
 
 export type RequestHeader = keyof typeof REQUEST_HEADERS;

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { NOTICE, REASON_CODES, WARNING_CODES } from '../../notices/notice-schema.ts';
 import { COMPONENTS, revision, slot } from './building-blocks.ts';
+import { CLAIM_FIELDS } from '../locks/schemas.ts';
 import { QUOTA_PREFIX } from '../quotas/schemas.ts';
 import { TRACE_FIELD } from '../response/trace-schema.ts';
 
@@ -44,6 +45,7 @@ export const problemSchema = z
       .describe('the indexes of the guards that do not hold, from 0'),
     action: whole.optional().describe('the index of the action that failed, from 0'),
     ticket: z.string().optional().describe('send it with the next request for this lock'),
+    ...CLAIM_FIELDS,
     oldestRevision: revision.optional().describe('the oldest revision that can be read'),
     oldestSlot: slot.optional().describe('the oldest slot that is kept'),
     reasons: z.array(z.string()).optional().describe('why the replica is not ready'),

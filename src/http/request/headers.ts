@@ -31,6 +31,7 @@ export interface RequestHeaders {
   maxStaleness: string | undefined;
   idempotencyKey: string | undefined;
   fence: Fence | undefined;
+  process: string | undefined;
   /** Sent by browsers: the origin of the page that made the request. */
   origin: string | undefined;
   fetchSite: string | undefined;
@@ -57,6 +58,7 @@ const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   ['last-event-id', takeLastEventId],
   ['idempotency-key', takeIdempotencyKey],
   ['fence', takeFence],
+  ['synod-process', takeProcess],
   ['max-staleness', takeMaxStaleness],
   ['upgrade', refuseUpgrade],
   ['origin', (headers, value) => (headers.origin = joined(headers.origin, value))],
@@ -133,6 +135,7 @@ function noHeaders(): RequestHeaders {
     maxStaleness: undefined,
     idempotencyKey: undefined,
     fence: undefined,
+    process: undefined,
     origin: undefined,
     fetchSite: undefined,
   };
@@ -229,6 +232,11 @@ function takeFence(headers: RequestHeaders, value: string, isWrite: boolean): vo
     );
   }
   headers.fence = fence;
+}
+
+function takeProcess(headers: RequestHeaders, value: string): void {
+  if (headers.process !== undefined) throw repeated('Synod-Process');
+  headers.process = value;
 }
 
 function takeMaxStaleness(headers: RequestHeaders, value: string, isWrite: boolean): void {

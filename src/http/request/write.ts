@@ -14,6 +14,7 @@ import type { Operation } from '../../kv/operation.ts';
 import { percentDecode } from './key-encoding.ts';
 import { denied, lacksRight } from '../access/refusals.ts';
 import type { HttpExchange } from '../exchange.ts';
+import type { Problem } from '../problem.ts';
 import { type Done, replyOf, unknownOutcome } from '../response/outcome.ts';
 import type { Query, WRITE_PARAMETERS } from './query.ts';
 import { prefersLeader } from './prefer-header.ts';
@@ -27,6 +28,8 @@ export interface WriteOptions {
   readonly body?: Uint8Array;
   /** Text for the history: UTF-8, as a byte string. */
   readonly note?: string | undefined;
+  /** Responds in place of `exchange.refuse` if the write is refused. */
+  readonly refuse?: (problem: Problem, revision: number | undefined) => void;
 }
 
 export function parseWriteOptions(query: Query<keyof typeof WRITE_PARAMETERS>): WriteOptions {
@@ -71,8 +74,9 @@ export function write(
     const reply = replyOf(outcome);
     if (trace) exchange.trace(steps ?? null);
     if (reply.replay !== undefined) exchange.replay(reply.replay);
-    if (reply.type === 'refused') exchange.refuse(reply.problem, reply.revision);
-    else done(reply.answer, idempotency);
+    if (reply.type === 'done') done(reply.answer, idempotency);
+    else if (wanted.refuse === undefined) exchange.refuse(reply.problem, reply.revision);
+    else wanted.refuse(reply.problem, reply.revision);
   });
 }
 

@@ -142,10 +142,10 @@ function* passLock(draft: LeaseDraft, name: Key, { leases }: EndLimits): Applyin
 export function* takeLock(
   draft: LeaseDraft,
   name: Key,
-  { createdBy, owner, ttlMs }: Omit<Waiter, 'untilMs'>,
+  { claim, createdBy, owner, ttlMs }: Omit<Waiter, 'untilMs'>,
 ): Pausable<void> {
   const lease = yield* draft.grant({ ttlMs, lock: name, createdBy });
-  draft.setLock(name, { fence: draft.next, lease, owner });
+  draft.setLock(name, { fence: draft.next, lease, owner, claim });
 }
 
 /** The record keys of the lock's waiters, in queue order. */

@@ -11,7 +11,8 @@
  *   'w' length (2) lock  ticket  a client that waits for the lock
  *   'e'                          number of leases, and the last id that the store chose
  */
-import { ByteReader, written } from '../bytes.ts';
+import { type Claim, MAX_NOTE_BYTES, MAX_SUBJECT_BYTES } from '../authorship.ts';
+import { ByteReader, type ByteSink, written } from '../bytes.ts';
 import { type CommandId, readCommandId, writeCommandId } from '../command-id.ts';
 import { type KeyRange, prefixEnd } from '../key-range.ts';
 import { type Key, MAX_KEY_BYTES } from '../key.ts';
@@ -43,10 +44,11 @@ export interface Lock {
   readonly lease: LeaseId;
   /** The id of the command that requested the lock. */
   readonly owner: CommandId;
+  /** Absent if that command had neither sender nor note, or without the rule `lockClaims`. */
+  readonly claim?: Claim | undefined;
 }
 
-export interface Waiter extends Pick<Lease, 'createdBy'> {
-  readonly owner: CommandId;
+export interface Waiter extends Pick<Lease, 'createdBy'>, Pick<Lock, 'owner' | 'claim'> {
   readonly ttlMs: number;
   /** The cluster time at which the client's wait times out. */
   readonly untilMs: number;
@@ -188,26 +190,33 @@ export function decodeLease(bytes: Uint8Array): Lease {
   };
 }
 
-export function encodeLock({ fence, lease, owner }: Lock): Uint8Array {
+export function encodeLock({ claim, fence, lease, owner }: Lock): Uint8Array {
   return written((sink) => {
     sink.writeCount(fence);
     sink.writeCount(lease);
     writeCommandId(sink, owner);
+    if (claim !== undefined) writeClaim(sink, claim);
   });
 }
 
 export function decodeLock(bytes: Uint8Array): Lock {
   const reader = new ByteReader(bytes, 'lock');
   const fence = reader.readCount();
-  return { fence, lease: reader.readCount(), owner: readCommandId(reader) };
+  return {
+    fence,
+    lease: reader.readCount(),
+    owner: readCommandId(reader),
+    claim: readClaim(reader),
+  };
 }
 
-export function encodeWaiter({ createdBy, owner, ttlMs, untilMs }: Waiter): Uint8Array {
+export function encodeWaiter({ claim, createdBy, owner, ttlMs, untilMs }: Waiter): Uint8Array {
   return written((sink) => {
     writeCommandId(sink, owner);
     sink.writeCount(ttlMs);
     sink.writeCount(untilMs);
-    if (createdBy !== undefined) sink.writeCount(createdBy);
+    if ((createdBy ?? claim) !== undefined) sink.writeCount(createdBy ?? 0);
+    if (claim !== undefined) writeClaim(sink, claim);
   });
 }
 
@@ -217,7 +226,23 @@ export function decodeWaiter(bytes: Uint8Array): Waiter {
     owner: readCommandId(reader),
     ttlMs: reader.readCount(),
     untilMs: reader.readCount(),
-    createdBy: readCreator(reader),
+    createdBy: readCreator(reader) || undefined,
+    claim: readClaim(reader),
+  };
+}
+
+function writeClaim(sink: ByteSink, { createdRevision, name, note, subject }: Claim): void {
+  sink.writeCount(createdRevision ?? 0);
+  for (const text of [name, subject, note]) sink.writeString(text ?? '');
+}
+
+function readClaim(reader: ByteReader): Claim | undefined {
+  if (reader.remaining === 0) return undefined;
+  return {
+    createdRevision: reader.readCount() || undefined,
+    name: reader.readString(MAX_KEY_BYTES) || undefined,
+    subject: reader.readString(MAX_SUBJECT_BYTES) || undefined,
+    note: reader.readString(MAX_NOTE_BYTES) || undefined,
   };
 }
 

@@ -158,21 +158,21 @@ function* acquire(
   limits: EndLimits,
 ): Applying<Unrevised> {
   const { name, ticket, ttlMs } = operation;
-  const { createdBy, id: owner } = draft.context;
+  const { claim, createdBy, id: owner } = draft.context;
   const lock = draft.lock(name);
   if (lock !== undefined && lock.owner === ticket?.waiter) {
     // Renew the lease, because the client counts the TTL from this request.
     renew(draft, lock.lease);
     const lease = draft.lease(lock.lease);
     if (lease !== undefined) draft.setLease(lock.lease, { ...lease, createdBy });
-    draft.setLock(name, { ...lock, owner });
+    draft.setLock(name, { ...lock, owner, claim });
     return heldBy(draft, lock);
   }
   if (lock !== undefined && operation.waitMs > 0) return yield* queue(draft, operation, limits);
   if (ticket !== undefined) yield* dequeue(draft, name, ticket, limits);
   if (lock !== undefined) return { type: 'lockBusy', freeInMs: freeInMs(draft, lock) };
   if (draft.counters.leases >= limits.leases.leases) return { type: 'tooManyLeases' };
-  yield* takeLock(draft, name, { owner, ttlMs, createdBy });
+  yield* takeLock(draft, name, { owner, ttlMs, createdBy, claim });
   return heldBy(draft, draft.lock(name));
 }
 
@@ -188,13 +188,13 @@ function* queue(
   { leases }: EndLimits,
 ): Applying<Unrevised> {
   const { name, ttlMs, waitMs } = operation;
-  const { createdBy, id: owner, timeMs } = draft.context;
+  const { claim, createdBy, id: owner, timeMs } = draft.context;
   const own = waiterKey(name, positionOf(operation, draft.next));
   const tickets = yield* ticketsToWeed(draft, name, own, leases);
   const isPast = tickets.filter((ticket) => listedWaiter(draft.view, ticket).untilMs <= timeMs);
   if (tickets.length - isPast.length >= leases.waiters) return { type: 'tooManyWaiters' };
   for (const ticket of isPast) draft.delete(ticket);
-  const waiter = encodeWaiter({ owner, ttlMs, untilMs: draft.after(waitMs), createdBy });
+  const waiter = encodeWaiter({ owner, ttlMs, untilMs: draft.after(waitMs), createdBy, claim });
   draft.set(own, waiter);
   return { type: 'lockQueued', waiter: owner };
 }

@@ -1,6 +1,6 @@
 /** What the histories and an undo show of a revision: its author, its note and what it changed. */
 import type { JSX } from 'preact';
-import type { Authorship } from '../../client/authorship.ts';
+import type { Author, Authorship } from '../../client/authorship.ts';
 import { texts } from '../app/language.ts';
 import { type Excerpt, visibleText } from './excerpt.ts';
 
@@ -24,15 +24,31 @@ export function Origin({ author, note }: Authorship): JSX.Element | null {
   if (!author && !note) return null;
   return (
     <div class="fine keys-origin">
-      {author && <Fact label={text.by[author.type]} value={author.name} />}
-      {author?.removed && <Fact label={text.removed} value={`${author.createdRevision}`} />}
-      {author?.subject !== undefined && <Fact label={text.subject} value={author.subject} />}
+      {author && <AuthorFacts author={author} label={text.by[author.type]} />}
       {note && <Fact label={text.note} value={note} />}
     </div>
   );
 }
 
-function Fact(props: { readonly label: string; readonly value: string | undefined }): JSX.Element {
+export function AuthorFacts(props: {
+  readonly author: Author;
+  readonly label: string;
+}): JSX.Element {
+  const text = TEXT.value;
+  const { createdRevision, name, removed, subject } = props.author;
+  return (
+    <>
+      <Fact label={props.label} value={name} />
+      {removed && <Fact label={text.removed} value={`${createdRevision}`} />}
+      {subject !== undefined && <Fact label={text.subject} value={subject} />}
+    </>
+  );
+}
+
+export function Fact(props: {
+  readonly label: string;
+  readonly value: string | undefined;
+}): JSX.Element {
   return (
     <span>
       <span class="dim">{props.label}</span> <bdi>{visibleText(props.value ?? '')}</bdi>

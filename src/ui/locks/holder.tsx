@@ -1,26 +1,35 @@
-/** Names a client of a lock by its lease, and by the value that it has published, if any. */
+/** Names a client of a lock: by its token, process and published value, if any, and its lease. */
 import type { JSX } from 'preact';
+import type { LockClaim } from '../../client/authorship.ts';
 import { texts } from '../app/language.ts';
 import { linkTo } from '../app/route.ts';
+import { visibleText } from '../keys/excerpt.ts';
+import { AuthorFacts, Fact } from '../keys/revision-facts.tsx';
 import { may } from '../kit/access.ts';
 
-const TEXT = texts({ lease: 'Lease' }, { lease: '租约' });
+const TEXT = texts(
+  { lease: 'Lease', token: 'Token', process: 'Process' },
+  { lease: '租约', token: '令牌', process: '进程' },
+);
 
-interface HolderProps {
+interface HolderProps extends LockClaim {
   readonly lease: string;
-  readonly value: string | undefined;
+  readonly value?: string | undefined;
 }
 
-export function Holder({ lease, value = '' }: HolderProps): JSX.Element {
-  const name = `${TEXT.value.lease} ${lease}`;
+export function Holder({ author, lease, process, value = '' }: HolderProps): JSX.Element {
+  const text = TEXT.value;
+  const name = `${text.lease} ${lease}`;
   return (
     <span class="locks-holder">
+      {author && <AuthorFacts author={author} label={text.token} />}
+      {process !== undefined && <Fact label={text.process} value={process} />}
       {may({ allow: 'read', part: 'leases' }) ? (
         <a href={linkTo(['locks'], { lease })}>{name}</a>
       ) : (
         name
       )}
-      {value !== '' && <span class="mono">{value}</span>}
+      {value !== '' && <bdi class="mono">{visibleText(value)}</bdi>}
     </span>
   );
 }

@@ -96,7 +96,7 @@ function Row({ lock }: { readonly lock: ListedLock }): JSX.Element {
         </a>
       </th>
       <td data-label={text.holder}>
-        <Holder lease={lease} value={holder} />
+        <Holder author={lock.author} process={lock.process} lease={lease} value={holder} />
       </td>
       <td data-label={text.waiters}>
         <div>

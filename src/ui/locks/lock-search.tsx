@@ -12,6 +12,7 @@ import { client, ifPresent } from '../kit/connection.ts';
 import { useReading } from '../kit/reading.ts';
 import { ReadingState } from '../kit/reading-state.tsx';
 import { mayHaveEtcdLocks } from './etcd-lock.tsx';
+import { Holder } from './holder.tsx';
 import type { LeaseChange } from './lease-change.ts';
 import { LockList } from './lock-list.tsx';
 
@@ -23,7 +24,7 @@ const TEXT = texts(
     free: 'free',
     held: 'held',
     fence: 'Fence',
-    lease: 'Lease',
+    holder: 'Holder',
     remaining: 'Time left',
     acquire: 'Acquire',
     release: 'Release',
@@ -36,7 +37,7 @@ const TEXT = texts(
     free: '空闲',
     held: '已占用',
     fence: 'Fence 编号',
-    lease: '租约',
+    holder: '持有者',
     remaining: '剩余时间',
     acquire: '获取',
     release: '释放',
@@ -113,10 +114,12 @@ function OneLock({ name, onChange }: LockProps): JSX.Element {
       <ReadingState of={reading} />
       {lock !== undefined && (
         <dl class="facts">
+          <dt>{text.holder}</dt>
+          <dd>
+            <Holder author={lock.author} process={lock.process} lease={lock.lease} />
+          </dd>
           <dt>{text.fence}</dt>
           <dd>{lock.fence}</dd>
-          <dt>{text.lease}</dt>
-          <dd>{lock.lease}</dd>
           <dt>{text.remaining}</dt>
           <dd>{durationText(durationMs(lock.remaining))}</dd>
         </dl>

@@ -249,4 +249,19 @@ export const CLIENT_LEASES: readonly Mutant[] = [
     plan: CONTENDED_LOCKS,
     hints: [1],
   },
+  {
+    id: 'O980',
+    priority: 'P1',
+    title: 'a lock that passes to a waiter does not name it',
+    expected: ['I24'],
+    mutations: [
+      {
+        file: 'kv/leases/lock-and-lease-grants.ts',
+        find: 'draft.after(waitMs), createdBy, claim }',
+        replace: 'draft.after(waitMs), createdBy }',
+      },
+    ],
+    plan: CONTENDED_LOCKS,
+    hints: [1],
+  },
 ];

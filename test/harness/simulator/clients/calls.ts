@@ -111,7 +111,11 @@ export class Calls {
       return () => undefined;
     }
     const write = this.#writes.add(make, this.#nextEvent());
-    const hasNote = by !== undefined && call.client !== WORLD && write.number % 8 === 0;
+    // The note of a request for a lock names its process, also without access control.
+    const hasNote =
+      write.operation.type === 'lockAcquire'
+        ? write.number % 2 === 0
+        : by !== undefined && call.client !== WORLD && write.number % 8 === 0;
     const note = hasNote ? `note ${write.number}` : undefined;
     const operation = this.#begin(call, () => operationText(write.operation));
     const service = new ServiceCheck(at, this.#options.ghost, this.#options.probes);

@@ -322,7 +322,7 @@ export class ChosenLog {
   }
 
   /** Does nothing unless the command's fence is the current one of its lock. */
-  #applyFenced({ by, fence, id, operation }: ClientCommand, timeMs: number): CommandResult {
+  #applyFenced({ by, fence, id, note, operation }: ClientCommand, timeMs: number): CommandResult {
     const { leases, quotas: before, revision } = this.model;
     const current = fence === undefined ? undefined : leases.fenceOf(fence.name);
     if (fence !== undefined && current !== fence.fence) {
@@ -337,6 +337,13 @@ export class ChosenLog {
     this.model.keepsTypes = level >= 9;
     leases.isLevel8 = (this.#level ?? this.#firstLevel()) >= 8;
     const token = this.#tokenOf(by);
+    if (operation.type === 'lockAcquire' && level >= 9)
+      leases.claims.set(id, {
+        name: by?.name,
+        createdRevision: token?.created,
+        subject: by?.subject,
+        note,
+      });
     const at = { id, timeMs, ballot: this.#ballot, token: token?.identity };
     const result = this.model.apply(operation, at);
     if (

@@ -4,6 +4,7 @@
  * after one slot (I13), and the log still holds what the state does not (I18).
  */
 import type { Item } from '../../../../src/kv/item.ts';
+import { decodeLock, lockKey } from '../../../../src/kv/leases/lease-records.ts';
 import {
   decodeQuota,
   prefixOfQuotaKey,
@@ -115,6 +116,14 @@ export class ReplicaStates {
     violate('I32: the stored quotas count exactly the stored keys', where(id, appliedUpTo));
   }
 
+  #checkClaim(id: ReplicaId, slot: Slot, lock: Item): void {
+    const { claim, owner } = decodeLock(lock.value);
+    const sent = this.#log.model.leases.claims.get(owner);
+    const fields = ['name', 'createdRevision', 'subject', 'note'] as const;
+    if (fields.some((field) => claim?.[field] !== sent?.[field]))
+      violate('I24: a lock names the client that asked for it', where(id, slot));
+  }
+
   #checkSystem(id: ReplicaId, slot: Slot, { hash }: Content): void {
     const first = this.#systems.get(slot);
     if (first === undefined) this.#systems.set(slot, hash);
@@ -197,6 +206,7 @@ export class ReplicaStates {
         }
         if (isSystemKey(key)) this.#systemKeys.add(key);
         put(isSystemKey(key) ? state.system : state, key, item);
+        if (item !== undefined && key.startsWith(lockKey(''))) this.#checkClaim(id, slot, item);
         const prefix = prefixOfQuotaKey(key);
         if (prefix === undefined) continue;
         if (item === undefined) state.quotas.delete(prefix);

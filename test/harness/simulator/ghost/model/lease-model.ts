@@ -3,6 +3,7 @@
  * without any code of the product. The items alone show which keys are attached to a lease.
  */
 import type { KeptAnswer } from '../../../../../src/kv/answer.ts';
+import type { Claim } from '../../../../../src/kv/authorship.ts';
 import type { Item } from '../../../../../src/kv/item.ts';
 import type {
   LeaseGrant,
@@ -69,6 +70,8 @@ type Items = ReadonlyMap<string, Item>;
 export class LeaseModel {
   /** From level 8 leases have timers, and only a full queue drops the waiters that timed out. */
   isLevel8 = false;
+  /** From level 9: who sent each request for a lock, by the id of its command. */
+  readonly claims = new Map<string, Claim>();
   readonly #limits: LeaseLimits;
   readonly #maxKeys: number;
   readonly #leases = new Map<number, ModelLease>();
