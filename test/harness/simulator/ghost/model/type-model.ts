@@ -14,6 +14,6 @@ export function typeAfter(before: Content | undefined, put: Content, keepsTypes:
   if (!keepsTypes || before?.contentType.startsWith('application/vnd.synod.') !== true)
     return put.contentType;
   const text = new TextDecoder().decode(put.value).trim();
-  const fits = text.startsWith('[') || /^[a-z]*$/i.test(text) || Number.isFinite(Number(text));
+  const fits = text.startsWith('[') || /^[a-z ]*$/i.test(text) || Number.isFinite(Number(text));
   return fits && DEFAULTS.has(put.contentType) ? before.contentType : put.contentType;
 }
