@@ -8,6 +8,8 @@ import {
   type Version,
 } from '../../src/cli/coordination/supervisor.ts';
 
+const ANNOUNCE_MS = 2_000;
+
 export interface Behaviour {
   /** A shell with a trap acts on SIGTERM only when its children have ended. */
   readonly isShell: boolean;
@@ -48,11 +50,7 @@ export class ProcessTree {
   readonly #all: Process[] = [];
   #announcementEndsAtMs = Infinity;
 
-  constructor(
-    rules: Rules,
-    behaviour: Behaviour,
-    readonly announceMs = 0,
-  ) {
+  constructor(rules: Rules, behaviour: Behaviour) {
     this.#supervisor = new Supervisor(rules);
     this.#behaviour = behaviour;
   }
@@ -111,7 +109,7 @@ export class ProcessTree {
 
   #carryOut(effect: Effect): void {
     if (effect.type === 'end') this.ended = { ...effect, atMs: this.nowMs };
-    if (effect.type === 'announce') this.#announcementEndsAtMs = this.nowMs + this.announceMs;
+    if (effect.type === 'announce') this.#announcementEndsAtMs = this.nowMs + ANNOUNCE_MS;
     if (effect.type === 'start') {
       const processes = this.#spawn(this.#behaviour, undefined);
       const crash = effect.version.environment.CRASH;

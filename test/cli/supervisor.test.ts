@@ -47,7 +47,7 @@ const anyInput = fc.oneof(
 );
 
 function started(rules: Rules, behaviour: Behaviour): ProcessTree {
-  const tree = new ProcessTree(rules, behaviour, 2_000);
+  const tree = new ProcessTree(rules, behaviour);
   tree.step({
     type: 'change',
     version: { name: 'first', environment: {} },

@@ -49,7 +49,14 @@ test('streams, locks and leases continue with the next JWT, also if that is late
   const token = new ProjectedToken(await jwtFor('1h'));
   const synod = new SynodCommand([url], { SYNOD_TOKEN_FILE: token.file });
   const watch = synod.start(['watch', 'app/step', '--initial']);
-  const exec = synod.start(['exec', '--prefix', 'app/', '--restart', '--spread=0s', ...stays('$step')]);
+  const exec = synod.start([
+    'exec',
+    '--prefix',
+    'app/',
+    '--restart',
+    '--spread=0s',
+    ...stays('$step'),
+  ]);
   const render = synod.start(['render', '--prefix', 'app/', '--to', rendered, '--follow']);
   const lock = synod.start(['lock', 'cli', '--ttl', `${TTL_MS}ms`, ...stays('held')]);
   await Promise.all([watch.printed('first'), exec.printed('first'), lock.printed('held')]);
