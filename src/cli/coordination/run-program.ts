@@ -2,9 +2,9 @@
  * Runs the user's program for `lock`, `elect`, `watch`, `exec` and `register`: passes signals, exits
  * and time to the supervisor, and carries out what it decides.
  */
-import { constants } from 'node:os';
 import type { Lock } from '../../client/client.ts';
 import { shellCommand } from '../../client/shell-words.ts';
+import { endBy, statusOf } from '../../process/first-process.ts';
 import type { Output } from '../output.ts';
 import { ProcessFamily } from './process-family.ts';
 import {
@@ -41,11 +41,6 @@ const LONGEST_TIMER_MS = 2 ** 31 - 1;
 export const NOT_FOUND = 127;
 const NOT_EXECUTABLE = 126;
 
-/** The exit status that shells report for a process killed by this signal. */
-export function statusOf(signal: NodeJS.Signals): number {
-  return 128 + constants.signals[signal];
-}
-
 /**
  * Lets `work` run programs one after another, and forwards signals to the current one. Signal
  * listeners stay installed throughout, because Node drops a pending signal when one is removed.
@@ -55,12 +50,9 @@ export async function withPrograms<T>(
   work: (run: (program: Program) => Promise<Ran>) => Promise<T>,
 ): Promise<T> {
   let running: Run | undefined;
-  const leave = (): void => SIGNALS.forEach((name) => process.off(name, take));
   const take = (signal: NodeJS.Signals): void => {
     if (running !== undefined) return running.take(signal);
-    if (!ENDING.includes(signal)) return;
-    leave();
-    process.kill(process.pid, signal);
+    if (ENDING.includes(signal)) endBy(signal);
   };
   for (const name of SIGNALS) process.on(name, take);
   try {
@@ -69,7 +61,7 @@ export async function withPrograms<T>(
       return running.toItsEnd().finally(() => (running = undefined));
     });
   } finally {
-    leave();
+    for (const name of SIGNALS) process.off(name, take);
   }
 }
 
