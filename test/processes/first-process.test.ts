@@ -92,6 +92,8 @@ describe.skipIf(!canContain)('in a process namespace', () => {
       ['lock job', PROGRAM, 'running', signalled],
       ['lock job', [], 'Locked', 0],
       ['elect job', PROGRAM, 'running', signalled],
+      ['register web/1 here --drain 0s', PROGRAM, 'running', signalled],
+      ['register web/2 here', [], 'web/2', 0],
       ['backup --every 1h backups', [], 'backups', signalled],
       ['backup --follow archive', [], 'revision', 0],
     ])('while "%s" %j runs', async (line, program, text, status) => {
