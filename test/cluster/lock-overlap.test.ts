@@ -95,7 +95,7 @@ async function disturb(cluster: ReplicaCluster, isOver: () => boolean): Promise<
     if (isOver()) return faults;
     const leader = await cluster.leader();
     const follower = cluster.replica((leader.id % replicas.length) + 1);
-    const kinds = [
+    const kinds: (() => unknown)[] = [
       () => leader.kill(),
       () => leader.pause(),
       () => links.isolate(leader.id),

@@ -6,6 +6,7 @@ import { createServer } from 'node:net';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { missing } from '../../src/runtime/assert.ts';
 import { layOutCluster, sharedCluster } from '../support/cluster.ts';
 import { canContain, NEW_CONTAINER } from '../support/container.ts';
 import { makeFolder } from '../support/pipe.ts';
@@ -32,7 +33,7 @@ function contain(words: readonly string[], url = '') {
     child.kill('SIGKILL');
     await closed;
   });
-  const first = (): number => childrenOf(child.pid)[0] ?? expect.unreachable(output);
+  const first = (): number => childrenOf(child.pid)[0] ?? missing('the first process');
   return {
     first,
     has: (file: string) => existsSync(join(cwd, file)),
