@@ -6,11 +6,11 @@ import { dirname, join } from 'node:path';
 import { runProgram } from '../src/process/command-line/program-run.ts';
 import { isClean, measureCalm } from './bench/calm.ts';
 import { measureCatchUps } from './bench/catch-up.ts';
-import { measureCli } from './bench/cli.ts';
 import { measureRewrites, measureSnapshot } from './bench/compaction.ts';
 import { isFailed } from './bench/daily/costs.ts';
 import { measureCold, measureDaily } from './bench/daily/daily-work.ts';
 import { measureDistance } from './bench/daily/distance.ts';
+import { QUIET_ROWS } from './bench/daily/quiet-work.ts';
 import { measureWear } from './bench/daily/wear.ts';
 import { measureZones } from './bench/daily/zones.ts';
 import { describeEnvironment } from './bench/environment.ts';
@@ -38,6 +38,8 @@ import { leaderMiB, type System, SYSTEM_NAMES } from './bench/system.ts';
 import type { Memory } from './bench/targets.ts';
 import { warmUp } from './bench/warm-up.ts';
 import { measureStream, measureWatchers } from './bench/watchers.ts';
+import { isWidthFailed } from './bench/width/width-table.ts';
+import { measureWidth } from './bench/width/width.ts';
 import { atExit } from '../src/dev/processes/at-exit.ts';
 
 const REPLICAS = 3;
@@ -93,14 +95,17 @@ class Bench {
     if (this.#wants('archive')) await this.#archive();
     if (this.#wants('watchers', 'stream')) await this.#watchers();
     if (this.#wants('turns')) await this.#turns();
-    if (this.#wants('cli')) await this.#cli();
+    if (this.#wants('width')) await this.#width();
   }
 
   async #costs(): Promise<void> {
     const directory = join(this.#directory, 'costs');
     const plan = { ...this.#options, programs: this.#programs, directory };
     if (this.#wants('daily'))
-      this.#report.daily = [...(await measureDaily(plan)), ...(await measureCold(plan))];
+      this.#report.daily = [
+        ...(await measureDaily(plan, {}, QUIET_ROWS)),
+        ...(await measureCold(plan)),
+      ];
     if (this.#wants('zones'))
       this.#report.zones = await measureZones({ ...plan, replicas: REPLICAS });
     if (this.#wants('wear')) this.#report.wear = await measureWear({ ...plan, rows: undefined });
@@ -308,10 +313,11 @@ class Bench {
     if (this.#report.turns.some(hasFailed)) process.exitCode = 1;
   }
 
-  async #cli(): Promise<void> {
-    const synod = await startSynod({ replicas: 1, directory: join(this.#directory, 'cli') });
-    this.#report.cli = await measureCli(synod, this.#options.rounds);
-    await synod.stop();
+  async #width(): Promise<void> {
+    const directory = join(this.#directory, 'width');
+    const plan = { ...this.#options, programs: this.#programs, directory };
+    this.#report.width = await measureWidth(plan);
+    if (this.#report.width.some(isWidthFailed)) process.exitCode = 1;
   }
 
   #wants(...measures: readonly Measure[]): boolean {

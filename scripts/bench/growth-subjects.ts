@@ -1,5 +1,4 @@
 /** The rows of growth.ts: what users can have many of, and an operation that could suffer from it. */
-import { randomBytes } from 'node:crypto';
 import { Agent, type IncomingMessage, request } from 'node:http';
 import type { Socket } from 'node:net';
 import { json } from 'node:stream/consumers';
@@ -8,6 +7,7 @@ import { z } from 'zod';
 import { toBytes } from '../../test/harness/etcd-wire/wire.ts';
 import { followTwoPrefixes } from './growth-renders.ts';
 import { fill } from './load.ts';
+import { ADMIN_TOKEN } from './synod.ts';
 import type { SystemReplica } from './system.ts';
 import { openAll } from './watchers.ts';
 
@@ -27,8 +27,6 @@ export interface Crowd {
   readonly leave?: () => Promise<void>;
 }
 
-/** Only a replica with an admin token issues tokens. */
-export const ADMIN_TOKEN = randomBytes(32).toString('hex');
 const AT_ONCE = 50;
 const TTL = { ttl: '1h' };
 const RULES = [{ allow: 'write', keys: 'team/' }];

@@ -8,16 +8,15 @@
  * A flat cost has a ratio near 1, and one that grows with the number has up to 10. Both clusters
  * serve all rows, so that they are warm. `--quick` takes a tenth of the numbers and operations.
  */
-import { mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { useCredentials } from '../../src/dev/processes/replica-requests.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { unlessGone } from '../../test/harness/processes/process-usage.ts';
-import { ADMIN_TOKEN, type Crowd, Port, type Subject, SUBJECTS } from './growth-subjects.ts';
+import { type Crowd, Port, type Subject, SUBJECTS } from './growth-subjects.ts';
 import { table } from './markdown.ts';
-import { startSynod, type SynodSystem } from './synod.ts';
+import { startWithAdmin, type SynodSystem } from './synod.ts';
 import { clusterCpuMs } from './system.ts';
 
 const FIGURES = ['cpuMs', 'historyBytes', 'indexBytes', 'diskBytes'] as const;
@@ -49,12 +48,10 @@ export async function measureGrowth(
 ): Promise<Growth[]> {
   const subjects = SUBJECTS.filter(({ what }) => only.test(what));
   if (subjects.length === 0) return [];
-  useCredentials({ token: ADMIN_TOKEN });
-  const systems = await Promise.all([
-    start(join(directory, 'few')),
-    start(join(directory, 'many')),
-  ]);
-  useCredentials({});
+  const systems = [
+    await start(join(directory, 'few')),
+    await start(join(directory, 'many')),
+  ] as const;
   const scale = isQuick ? 1 / FACTOR : 1;
   const rows: Growth[] = [];
   for (const { gather, operation, usual: full, what } of subjects) {
@@ -74,15 +71,9 @@ export async function measureGrowth(
   return rows;
 }
 
-/** Access control ends up off, so that the rows of keys and watches need no token. */
 async function start(directory: string): Promise<SynodSystem> {
-  const adminTokenFile = join(directory, 'admin-token');
-  mkdirSync(directory, { recursive: true });
-  writeFileSync(adminTokenFile, ADMIN_TOKEN, { mode: 0o600 });
-  const settings = { adminTokenFile, limits: LIMITS };
-  const system = await startSynod({ replicas: 1, directory, settings });
+  const system = await startWithAdmin({ replicas: 1, directory, settings: { limits: LIMITS } });
   const port = new Port(await system.leader());
-  for (const enabled of [true, false]) await port.send('PUT', '/v1/access', { enabled });
   await port.send('POST', '/v1/access/tokens', { name: 'flush', rules: [] });
   port.close();
   return system;

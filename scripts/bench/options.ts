@@ -7,10 +7,12 @@ import type { StrictCommand } from '../../src/process/command-line/strict-comman
 import { CATCH_UP_PARTS, type CatchUpPlan, DEFAULT_CATCH_UP } from './catch-up.ts';
 import { COLD_ROW, dailyRows } from './daily/daily-work.ts';
 import { DISTANCE_ROWS } from './daily/distance.ts';
+import { QUIET_ROWS } from './daily/quiet-work.ts';
 import { CHECK_LOADS, type CheckPlan } from './etcdctl-checks.ts';
 import type { ResumePlan } from './resumed-watches.ts';
 import { linesNamed, ROWS } from './rows.ts';
 import { SYSTEM_NAMES, type SystemName } from './system.ts';
+import { widthRows } from './width/width.ts';
 
 const MEASURES = [
   'daily',
@@ -36,7 +38,7 @@ const MEASURES = [
   'stream',
   'turns',
   'paging',
-  'cli',
+  'width',
 ] as const;
 /** The others need `--only`. */
 const USUAL_MEASURES = [
@@ -72,7 +74,7 @@ const MEASURES_OF_OPTION: Readonly<Record<string, readonly Measure[]>> = {
   'missed-changes': ['resumed'],
   watchers: ['watchers'],
   'stream-keys': ['stream'],
-  rows: ['turns', 'daily', 'zones', 'distance', 'growth'],
+  rows: ['turns', 'daily', 'zones', 'distance', 'growth', 'width'],
 };
 
 const CALM_PARTS = ['killed', 'frozen', 'cut', 'stop', 'transfer', 'busy', 'grouped'] as const;
@@ -106,7 +108,7 @@ export interface BenchOptions extends CheckPlan, CatchUpPlan, ResumePlan {
   /** For the measures `watchers` and `stream`. */
   readonly watchers: number;
   readonly streamKeys: number;
-  /** For `daily`, `zones`, `distance`, `growth` and `turns`: only the rows in which this is found. */
+  /** For `daily`, `zones`, `distance`, `growth`, `turns` and `width`: only rows that match. */
   readonly rows: RegExp | undefined;
   readonly directory: string | undefined;
   readonly json: string | undefined;
@@ -155,7 +157,7 @@ const EPILOGUE = `Measures:
   stream        reading all keys as lines
   turns         the longest turn of the event loop, for every kind of request
   paging        all keys in pages of 500 over gRPC, with their count
-  cli           "synod get", beside "node -e 0"
+  width         each feature through each interface, beside etcd; the worst first
 
 Rows of "distance":
 ${DISTANCE_ROWS.map((row) => `  ${row}`).join('\n')}
@@ -176,7 +178,7 @@ function benchCommand(): StrictCommand {
     .option('--warm-up <N>', 'writes and gets before a cluster is measured (default: 15000)', count)
     .option(
       '--rounds <N>',
-      'rounds in which the systems take turns (default: 5; 3 for only calm)',
+      'rounds in which the systems take turns (default: 5; 3 for only calm or width)',
       count,
     )
     .option('--seconds <N>', 'length of one measurement (default: 8; 120 for only calm)', count)
@@ -245,7 +247,7 @@ function benchCommand(): StrictCommand {
     .option('--stream-keys <N>', 'number of keys for "stream"', count, 1_000_000)
     .option(
       '--rows <pattern>',
-      `only the rows of "daily", "zones", "distance", "growth" or "turns" that match, such as 'lease.*gRPC'`,
+      `only the rows of "daily", "zones", "distance", "growth", "turns" or "width" that match, such as 'lease.*gRPC'`,
       patternOf,
     )
     .option(
@@ -284,9 +286,11 @@ export function parseOptions(args: readonly string[]): BenchOptions {
     if (needed.some((one) => measures.includes(one))) continue;
     command.refuseUnused((name) => name === option, `without --only ${needed.join(' or ')}`);
   }
-  if (selectsNoRow(measures, rest))
-    command.error(`--rows matches no row of ${measures.join(', ')}`);
   const usual = rest.quick === true ? QUICK : usualFor(measures);
+  if (selectsNoRow(measures, { ...usual, ...rest }))
+    command.error(`--rows matches no row of ${measures.join(', ')}`);
+  if (measures.includes('width') && !rest.systems.includes('synod'))
+    command.error('--only width needs synod in --systems');
   const load = ROWS.map(({ name }) => name);
   const sizes = { missedMiB: missedMib, snapshotMiB: snapshotMib };
   return { ...usual, load, ...rest, measures, calmParts: calm, ...sizes };
@@ -294,15 +298,16 @@ export function parseOptions(args: readonly string[]): BenchOptions {
 
 function selectsNoRow(
   measures: readonly Measure[],
-  { replicas, rows }: Pick<Flags, 'replicas' | 'rows'>,
+  { keys, replicas, rows }: Pick<BenchOptions, 'keys' | 'replicas' | 'rows'>,
 ): boolean {
   if (rows === undefined || measures.includes('turns') || measures.includes('growth')) return false;
   const daily = measures.some((one) => one === 'daily' || one === 'zones')
     ? Object.keys(dailyRows(replicas))
     : [];
-  const cold = measures.includes('daily') ? [COLD_ROW] : [];
+  const plain = measures.includes('daily') ? [COLD_ROW, ...Object.keys(QUIET_ROWS)] : [];
+  const width = measures.includes('width') ? widthRows(keys) : [];
   const distance = measures.includes('distance') ? DISTANCE_ROWS : [];
-  return ![...daily, ...cold, ...distance].some((row) => rows.test(row));
+  return ![...daily, ...plain, ...distance, ...width].some((row) => rows.test(row));
 }
 
 function loadName(text: string): string {
@@ -322,5 +327,6 @@ function usualFor(measures: readonly Measure[]): Record<Scaled, number> {
   const sizes = { keys: 100_000, warmUp: 15_000 };
   if (measures.every((one) => one === 'calm'))
     return { rounds: 3, seconds: 120, ...sizes, failovers: 20 };
-  return { rounds: 5, seconds: 8, ...sizes, failovers: 10 };
+  const rounds = measures.every((one) => one === 'width') ? 3 : 5;
+  return { rounds, seconds: 8, ...sizes, failovers: 10 };
 }

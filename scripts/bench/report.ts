@@ -1,7 +1,6 @@
 /** The report of the benchmark, as text with Markdown tables. */
 import { calmErrors, type CalmResult, calmTable } from './calm.ts';
 import { catchUpText } from './catch-up.ts';
-import { cliText, type CliTimes } from './cli.ts';
 import { compactionText, type Rewrites, type SnapshotCost } from './compaction.ts';
 import type { Costs } from './daily/costs.ts';
 import { dailyText } from './daily/daily-work.ts';
@@ -26,6 +25,7 @@ import { type ArchiveCost, archiveText } from './archive.ts';
 import { resumedText } from './resumed-watches.ts';
 import { judge, type Measured, type Memory } from './targets.ts';
 import { type Delivery, type Streamed, watchersText } from './watchers.ts';
+import { type WidthRow, widthText } from './width/width-table.ts';
 
 export interface Report extends Measured {
   readonly environment: Environment;
@@ -43,7 +43,7 @@ export interface Report extends Measured {
   turns?: readonly LongTurn[];
   paging?: readonly Paging[];
   archive?: ArchiveCost;
-  cli?: CliTimes;
+  width?: readonly WidthRow[];
 }
 
 export function environmentText({ environment: on, options }: Report): string {
@@ -92,7 +92,7 @@ export function reportParts(report: Report): Readonly<Record<string, string>> {
     watchers: watchersText(report.deliveries, report.streamed),
     turns: report.turns === undefined ? '' : turnsText(report.turns),
     paging: ifMeasured(report.paging, pagingText),
-    cli: ifMeasured(report.cli, cliText),
+    width: ifMeasured(report.width, widthText),
     targets: isAgainstEtcd ? targetsTable(report) : '',
   };
 }

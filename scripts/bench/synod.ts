@@ -1,5 +1,9 @@
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { connect } from '../../src/client/client.ts';
+import { useCredentials } from '../../src/dev/processes/replica-requests.ts';
 import { writeConfig } from '../../src/dev/processes/cluster-layout.ts';
 import {
   type ClusterOptions,
@@ -11,6 +15,27 @@ import { STOP_LIMIT_MS, type System, type SystemReplica, type TlsFiles } from '.
 
 export interface SynodSystem extends System {
   readonly cluster: ReplicaCluster;
+}
+
+export const ADMIN_TOKEN = randomBytes(32).toString('hex');
+
+/** Only a replica with an admin token issues tokens. Access control ends up off. */
+export async function startWithAdmin(
+  options: ClusterOptions & { readonly directory: string },
+): Promise<SynodSystem> {
+  const adminTokenFile = join(options.directory, 'admin-token');
+  mkdirSync(options.directory, { recursive: true });
+  writeFileSync(adminTokenFile, ADMIN_TOKEN, { mode: 0o600 });
+  useCredentials({ token: ADMIN_TOKEN });
+  const system = await startSynod({
+    ...options,
+    settings: { ...options.settings, adminTokenFile },
+  });
+  const { auth } = connect((await system.leader()).clientUrl, { token: ADMIN_TOKEN });
+  await auth.enable();
+  await auth.disable();
+  useCredentials({});
+  return system;
 }
 
 /**

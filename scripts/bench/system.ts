@@ -1,6 +1,10 @@
 /** The interface through which the benchmark uses a cluster of Synod or etcd. */
 import type { Child } from '../../src/dev/processes/child.ts';
-import { processorSeconds, residentMiB } from '../../test/harness/processes/process-usage.ts';
+import {
+  processorSeconds,
+  residentMiB,
+  threadsMs,
+} from '../../test/harness/processes/process-usage.ts';
 
 export interface SystemReplica {
   readonly id: number;
@@ -49,6 +53,11 @@ export const STOP_LIMIT_MS = 10_000;
 /** Of all replicas together, since they started. */
 export function clusterCpuMs(system: System): number {
   return system.replicas().reduce((sum, { child }) => sum + 1_000 * processorSeconds(child.pid), 0);
+}
+
+/** The same for short measurements. It leaves out threads that have ended. */
+export function exactCpuMs(system: System): number {
+  return system.replicas().reduce((sum, { child }) => sum + threadsMs(child.pid), 0);
 }
 
 export async function leaderMiB(system: System): Promise<number> {

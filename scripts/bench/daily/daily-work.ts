@@ -12,6 +12,7 @@ import {
   ratiosOf,
   type Rows,
 } from './costs.ts';
+import { QUIET_ROWS } from './quiet-work.ts';
 import {
   busyUpdates,
   contendedLock,
@@ -23,7 +24,7 @@ import {
   steadyUpdates,
 } from './workloads.ts';
 
-/** These two rows are not part of the mean. */
+/** These two rows and the quiet ones are not part of the mean. */
 const RENEWALS = 'CPU per second for lease renewals';
 export const COLD_ROW = 'put at a follower, without warm-up';
 const TRIAL_S = 2;
@@ -46,11 +47,12 @@ export function dailyRows(replicas: number): Rows {
 export function measureDaily(
   plan: CostPlan,
   deployment: Deployment = {},
+  more: Rows = {},
 ): Promise<readonly Costs[]> {
   const { replicas, seconds } = plan;
   const keys = Math.ceil(plan.keys / 2);
   return measureRows(
-    dailyRows(replicas),
+    { ...dailyRows(replicas), ...more },
     { ...plan, keys },
     {
       ...deployment,
@@ -81,7 +83,7 @@ export function dailyMean(all: readonly Costs[]): number {
 }
 
 function isInMean({ row }: Costs): boolean {
-  return row !== RENEWALS && row !== COLD_ROW;
+  return row !== RENEWALS && row !== COLD_ROW && !(row in QUIET_ROWS);
 }
 
 export function dailyText(all: readonly Costs[], rival: string, title = 'daily work'): string {

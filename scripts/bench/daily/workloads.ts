@@ -28,7 +28,7 @@ function keyOf(n: number): Buffer {
   return Buffer.from(prefixOf('short') + String(n).padStart(KEY_SHAPES.short.length - 1, '0'));
 }
 
-function drawKey({ keys }: Run): Buffer {
+export function drawKey({ keys }: Run): Buffer {
   return keyOf(Math.floor(Math.random() * keys));
 }
 
@@ -171,7 +171,7 @@ async function withUpdates(
 }
 
 /** The median latency of one client. The time that `after` takes does not count. */
-async function medianMs(
+export async function medianMs(
   { seconds }: Run,
   operation: () => Promise<unknown>,
   after?: () => Promise<unknown>,

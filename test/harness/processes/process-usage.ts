@@ -33,7 +33,18 @@ export function processorSeconds(pid: number): number {
 
 /** The CPU time of the main thread alone. */
 export function mainThreadMs(pid: number): number {
-  const figures = unlessGone(() => readFileSync(`/proc/${pid}/schedstat`, 'utf8'));
+  return scheduledMs(`/proc/${pid}`);
+}
+
+/** The CPU time of the threads that exist now. Unlike `processorSeconds`, it is not rounded. */
+export function threadsMs(pid: number): number {
+  const threads = unlessGone(() => readdirSync(`/proc/${pid}/task`));
+  const timesMs = threads?.map((id) => scheduledMs(`/proc/${pid}/task/${id}`) || 0);
+  return timesMs?.reduce((sum, ms) => sum + ms, 0) ?? Number.NaN;
+}
+
+function scheduledMs(thread: string): number {
+  const figures = unlessGone(() => readFileSync(`${thread}/schedstat`, 'utf8'));
   return Number(figures?.split(' ')[0]) / NS_PER_MS;
 }
 
