@@ -184,6 +184,12 @@ const timingSchema = z.strictObject({
     .max(60_000)
     .default(50)
     .describe('interval between heartbeats of the leader'),
+  restMs: z
+    .int()
+    .min(0)
+    .max(1000)
+    .default(1000)
+    .describe('interval between heartbeats while no request is stuck; 0 keeps heartbeatMs'),
   leaderTimeoutMs: z
     .int()
     .min(20)

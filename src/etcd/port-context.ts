@@ -49,8 +49,8 @@ export class PortContext {
   readonly inFlight: InFlight;
   readonly queueOrders = new QueueOrders();
   isClosing = false;
-  /** When a leader was last seen, or when the port was opened if none has been. */
-  leaderSeenAtMs: number;
+  /** When a look first missed the leader, or when the port was opened if none has found one. */
+  #leaderlessSinceMs: number;
   hasSeenLeader: boolean;
   #clusterId = '';
   #clusterNumber = 1;
@@ -63,14 +63,22 @@ export class PortContext {
     this.clock = clock;
     this.api = api;
     this.inFlight = new InFlight('etcd', limits, api.onLimit);
-    this.leaderSeenAtMs = clock.nowMs();
+    this.#leaderlessSinceMs = clock.nowMs();
     this.hasSeenLeader = replica.leader() !== undefined;
+  }
+
+  /** In a rest the last look can be long ago, so a leader counts until a look misses it. */
+  lookForLeader(nowMs: number): void {
+    if (this.#leaderlessSinceMs === Infinity) this.#leaderlessSinceMs = nowMs;
+    if (this.replica.leader() === undefined) return;
+    this.#leaderlessSinceMs = Infinity;
+    this.hasSeenLeader = true;
   }
 
   /** Whether the replica has had no leader for longer than an election takes. */
   get isLongLeaderless(): boolean {
     const extraMs = LEADERLESS_TIMEOUTS * (this.replica.briefStatus()?.extraTimeoutMs ?? 0);
-    return this.clock.nowMs() - this.leaderSeenAtMs >= this.limits.leaderlessMs + extraMs;
+    return this.clock.nowMs() - this.#leaderlessSinceMs >= this.limits.leaderlessMs + extraMs;
   }
 
   /** The highest leader ballot round seen so far, reported to clients as the Raft term. */

@@ -53,7 +53,7 @@ export interface EtcdPortOptions extends Omit<PortOptions, 'limits'>, Omit<UrlOp
 }
 
 const TICK_MS = 100;
-const TICKS_PER_SWEEP = 5;
+const SWEEP_MS = 450;
 const CANNOT_SERVE = ofServer('unavailable', 'this member cannot serve now, use another');
 
 export class EtcdPort {
@@ -65,7 +65,7 @@ export class EtcdPort {
   readonly #load = new Load();
   readonly #chores: LooseTimers;
   #stopTicks: (() => void) | undefined;
-  #ticks = 0;
+  #sweptAtMs = 0;
 
   constructor(options: EtcdPortOptions) {
     const { api, clock, dataDir, replica, tls, urlFile, warn = () => undefined } = options;
@@ -132,10 +132,7 @@ export class EtcdPort {
   #tick(): void {
     const { clock, replica } = this.#port;
     const nowMs = clock.nowMs();
-    if (replica.leader() !== undefined) {
-      this.#port.leaderSeenAtMs = nowMs;
-      this.#port.hasSeenLeader = true;
-    }
+    this.#port.lookForLeader(nowMs);
     if (this.#port.isLongLeaderless) {
       this.#endLongLived(FAILURES.noLeader, (call) => call.needsLeader);
     } else if (this.#port.api.outage.isOn && replica.leader() !== undefined) {
@@ -146,8 +143,8 @@ export class EtcdPort {
       this.#endLongLived(CANNOT_SERVE, (call) => call.endsInOutageFromMs <= nowMs);
     this.#gate.check();
     for (const look of this.#load.awaitingStart) look();
-    this.#ticks += 1;
-    if (this.#ticks % TICKS_PER_SWEEP !== 0) return;
+    if (nowMs - this.#sweptAtMs < SWEEP_MS) return;
+    this.#sweptAtMs = nowMs;
     // A removed replica receives no more changes, so its long-lived calls would wait forever.
     if (replica.isRemoved()) this.#endLongLived(FAILURES.removed, () => true);
     this.#endLongLived(FAILURES.deadlineExceeded, (call) => call.isOverdue);

@@ -92,7 +92,8 @@ export class PeerHandlers implements NetworkHandlers {
     assert(!this.#isStarted, 'a host must be started only once');
     this.#isStarted = true;
     if (this.#isClosed) return;
-    this.#stopTicks = this.#options.scheduler.every(BOOTSTRAP_MS, () => {
+    const { scheduler, chores = scheduler } = this.#options;
+    this.#stopTicks = chores.every(BOOTSTRAP_MS, () => {
       runOrFail(this.#options, () => this.#lifecycle.oldDirectory.tick());
       this.#runStep(() => {
         this.#address.tick();

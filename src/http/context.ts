@@ -9,6 +9,7 @@ import type { AccessControl } from '../api/access/access-control.ts';
 import type { CatchUp } from '../api/access/catch-up.ts';
 import type { Capacity } from '../api/admission/capacity.ts';
 import type { Clock } from '../runtime/clock.ts';
+import { LooseTimers } from '../runtime/loose-timers.ts';
 import type { Steps } from '../api/admission/turns.ts';
 import type { FairQueue } from '../api/admission/fair-queue.ts';
 import { InFlight } from '../api/admission/in-flight.ts';
@@ -42,6 +43,7 @@ export interface HttpOptions {
   readonly replica: ReplicaApi;
   readonly limits: HttpLimits;
   readonly clock: Clock;
+  readonly chores?: LooseTimers;
   /** The prefix of every request id. It must be different in every process. */
   readonly bootNonce: string;
   /** The error log. Never pass it keys, values, headers or URLs. */
@@ -90,6 +92,7 @@ export class HttpContext implements ApiContext {
   readonly probePort: HttpOptions['probePort'];
   readonly replica: ReplicaApi;
   readonly limits: HttpLimits;
+  readonly chores: LooseTimers;
   readonly clock: Clock;
   readonly logger: HttpLogger | undefined;
   readonly logLevel: LevelOfLog;
@@ -152,6 +155,7 @@ export class HttpContext implements ApiContext {
     this.watchEventTexts = new WatchEventTexts(this.ttlOf);
     this.limits = options.limits;
     this.clock = options.clock;
+    this.chores = options.chores ?? new LooseTimers();
     this.logger = options.logger;
     this.logLevel = options.logLevel;
     this.backupAge = api.backupAge;

@@ -207,15 +207,14 @@ function buildNodeServer(
     const connection = connections.of(socket);
     if (!connection.isResting && !connection.awaitsResponse) endIdle(context, connection, socket);
   });
-  const sweep = setInterval(() => {
+  const sweep = (): void => {
     context.unsent.sweep();
     connections.sweep(context.clock.nowMs(), context.replica.isRemoved() ? 0 : limits.keepAliveMs);
     context.checkOutage();
     // A replica removed from the cluster gets no more updates, so wake its waiting requests.
     if (context.replica.isRemoved()) endWaits(context);
-  }, SWEEP_MS);
-  sweep.unref();
-  server.once('close', () => clearInterval(sweep));
+  };
+  server.once('listening', () => server.once('close', context.chores.every(SWEEP_MS, sweep)));
   return server;
 }
 

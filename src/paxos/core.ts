@@ -21,7 +21,12 @@ import type { Effect, Input } from './effects.ts';
 import { isBoundByLeaderLease } from './leader-lease/granting.ts';
 import { voidLeaderLease } from './leader-lease/holding.ts';
 import { receiveLinkClosed } from './leadership/election.ts';
-import { announce, receiveHeard, receiveHeartbeat } from './leadership/heartbeats.ts';
+import {
+  announce,
+  receiveHeard,
+  receiveHeartbeat,
+  sendHeartbeats,
+} from './leadership/heartbeats.ts';
 import { receiveCampaignChecked, receiveCheckCampaign } from './leadership/pre-vote.ts';
 import { receiveTakeOver } from './leadership/succession.ts';
 import { tickElection, tickLeader } from './leadership/ticks.ts';
@@ -104,6 +109,9 @@ function handleInput(context: StepContext, input: Input): void {
     // The remaining inputs belong to the additions.
     case 'announce':
       announce(context, input.to);
+      break;
+    case 'beat':
+      if (core.role.name === 'leader') sendHeartbeats(context, core.role, input.restMs);
       break;
     case 'stop':
       proposeStop(context, input.membership);
@@ -236,10 +244,11 @@ function tick(context: StepContext, input: Extract<Input, { type: 'tick' }>): vo
   core.writingMs = input.writingMs ?? 0;
   core.extraTicks = input.extraTicks ?? 0;
   core.catchUp.isLeaderSending = input.isLeaderSending ?? false;
+  const { isResting = false } = input;
   if (role.name === 'leader') {
-    role.heartbeatIn -= input.missedTicks ?? 0;
-    tickLeader(context, role, input.diskStalled);
-  } else {
+    if (!isResting) role.heartbeatIn -= input.missedTicks ?? 0;
+    tickLeader(context, role, input.diskStalled, isResting ? 0 : 1);
+  } else if (!isResting) {
     tickElection(context, input.diskStalled, input.isPromisePending ?? false);
   }
   tickCatchUp(context);

@@ -22,6 +22,7 @@ export type Input =
    * `missedTicks`: how many ticks the replica was not running. They count toward no timeout.
    * `isPromisePending`: the write of the latest promise is not durable yet.
    * `isLeaderSending`: a message from the leader has partly arrived.
+   * `isResting`: no heartbeat is due, and the timers that wait for one stand still.
    */
   | {
       readonly type: 'tick';
@@ -32,7 +33,10 @@ export type Input =
       readonly missedTicks?: number;
       readonly isPromisePending?: boolean;
       readonly isLeaderSending?: boolean;
+      readonly isResting?: boolean;
     }
+  /** Makes a leader send a heartbeat now. With `restMs`, the next one may take that long. */
+  | { readonly type: 'beat'; readonly restMs?: number }
   /**
    * Proposes a batch in the next slot. Only allowed while `canPropose` is true. `awaitedBy` lists
    * the followers that should learn of it from the votes (shared-votes/).

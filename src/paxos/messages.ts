@@ -136,6 +136,8 @@ export interface Heartbeat {
   /** Cluster time; absent until the leader's `NOOP` is chosen. */
   readonly timeMs?: number;
   readonly grant?: MemberLeaseGrant;
+  /** The next heartbeat may take this long. Only the driver reads it (replica/rest.ts). */
+  readonly restMs?: number;
 }
 
 /** A member lease for the receiver of a heartbeat (member-leases/). */

@@ -4,7 +4,7 @@
  * `cluster` scripts replace their shell with `exec`, so that npm also waits for them.
  */
 const SCRIPTS = ['restore', 'recover'];
-const POLL_MS = 100;
+const POLL_MS = 500;
 
 let timer: NodeJS.Timeout | undefined;
 

@@ -86,8 +86,6 @@ interface Pass {
 export const TICKS_AT_ONCE = 16;
 /** The fraction of the startup wait that must pass before the scrub's throughput is estimated. */
 const SAMPLE_SHARE = 0.1;
-/** How often to check, between two passes, whether the next one is due. */
-const PAUSE_TICK_MS = 1_000;
 
 export class Scrub {
   readonly #options: ScrubOptions;
@@ -125,7 +123,8 @@ export class Scrub {
     if (nowMs >= this.#servableAtMs) this.#serve();
     if (this.#isReading || this.#isOver) return;
     if (this.#pass !== undefined) this.#resume(this.#pass);
-    else if (nowMs >= this.#nextAtMs) {
+    else if (nowMs < this.#nextAtMs) this.#tickEvery(Math.ceil(this.#nextAtMs - nowMs));
+    else {
       this.#tickEvery(TICKS_AT_ONCE * this.#options.tickMs);
       this.#begin();
     }
@@ -181,7 +180,6 @@ export class Scrub {
     onWhole();
     const pauseMs = Math.max(limits.minPauseMs, PAUSE_SHARE * tookMs);
     this.#nextAtMs = nowMs + Math.min(limits.maxPauseMs, pauseMs);
-    this.#tickEvery(PAUSE_TICK_MS);
     this.#serve();
   }
 

@@ -38,6 +38,8 @@ export interface ReplicaLimits {
   readonly noLeaderMs: number;
   readonly requestSweepMs: number;
   readonly statusMs: number;
+  /** The time between heartbeats while nothing is stuck (rest.ts). 0 keeps the usual time. */
+  readonly restMs: number;
   /** Timeout after which an unanswered read index request is retried. */
   readonly readRetryMs: number;
   /** The round trip to the leader from which a follower collects its own quorums (distances.ts). */
@@ -91,6 +93,7 @@ export const DEFAULT_REPLICA_LIMITS: ReplicaLimits = {
   noLeaderMs: 1_000,
   requestSweepMs: 50,
   statusMs: 200,
+  restMs: 1_000,
   readRetryMs: 150,
   distantMs: 5,
   flushBytes: 384 * 1024,

@@ -97,6 +97,8 @@ export interface ReadOptions {
    */
   readonly consistency: 'linearizable' | 'lease' | 'local';
   readonly minRevision?: number;
+  /** Set for a local read whose client is told its staleness. The caller enforces the limit. */
+  readonly maxStalenessMs?: number;
   /** The time left for the request, in ms. */
   readonly deadlineMs: number;
   /** Fail the read early once this replica has had no leader for `noLeaderMs`. */

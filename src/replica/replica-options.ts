@@ -42,6 +42,8 @@ export interface Surroundings {
   readonly autoRejoin?: boolean;
   /** Without it, a read lease may have any length. */
   readonly checkReadLease?: ReadLeaseCheck;
+  /** Called when a rest begins or ends (rest.ts). */
+  readonly onRest?: (isResting: boolean) => void;
   /** Called on a bug or a disk failure. The process must then exit with a non-zero status. */
   readonly onFatal: (error: Error) => void;
 }

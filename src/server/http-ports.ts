@@ -14,7 +14,7 @@ const BOOT_NONCE_BYTES = 8;
 /** Opens both ports in this order. If the second fails to open, closes the first and rejects. */
 export async function openHttpPorts(
   options: ServerOptions,
-  served: Pick<HttpOptions, 'api' | 'etcdUrl' | 'peerRefusals' | 'replica'>,
+  served: Pick<HttpOptions, 'api' | 'chores' | 'etcdUrl' | 'peerRefusals' | 'replica'>,
 ): Promise<readonly HttpServer[]> {
   const { config, credentials, logger } = options;
   const httpOptions: HttpOptions = {

@@ -50,6 +50,7 @@ export function replicaLimits({ leaseReads, timing, limits }: Config): ReplicaLi
       proposalWindow: limits.proposalWindow,
     },
     tickMs: timing.tickMs,
+    restMs: timing.restMs,
     maxTimeoutFactor: timing.maxTimeoutFactor,
     noLeaderMs: Math.max(DEFAULT_REPLICA_LIMITS.noLeaderMs, 2 * timing.leaderTimeoutMs),
     slotBytes: limits.slotBytes,

@@ -21,7 +21,7 @@ import { Host } from '../host/host.ts';
 import type { StorageOpened } from '../host/host-options.ts';
 import { usableBytesOf } from '../replica/capacity/memory-shares.ts';
 import type { Clock, Scheduler } from '../runtime/clock.ts';
-import { LooseTimers } from '../runtime/loose-timers.ts';
+import type { LooseTimers } from '../runtime/loose-timers.ts';
 import { readLeaseProblem } from '../config/read-lease-length.ts';
 import type { Credentials } from '../process/credentials.ts';
 import type { JwtIssuers } from '../process/jwt-issuers.ts';
@@ -74,24 +74,25 @@ const REVIEW_MS = 500;
 
 export const CLOCK: Clock = { nowMs: () => performance.now() };
 
-export const CHORES = new LooseTimers();
-
 /** Faster timers run only under load, where wake-ups are not worth saving. */
 const MIN_SHARED_MS = 50;
 
-const SCHEDULER: Scheduler = {
-  defer: (run) => void setImmediate(run),
-  every(intervalMs, run) {
-    const timer = setInterval(() => {
-      run();
-      if (intervalMs >= MIN_SHARED_MS) CHORES.fireDue();
-    }, intervalMs);
-    return () => clearInterval(timer);
-  },
-};
+function schedulerWith(chores: LooseTimers): Scheduler {
+  return {
+    defer: (run) => void setImmediate(run),
+    every(intervalMs, run) {
+      const timer = setInterval(() => {
+        run();
+        if (intervalMs >= MIN_SHARED_MS) chores.fireDue();
+      }, intervalMs);
+      return () => clearInterval(timer);
+    },
+  };
+}
 
 /** What is opened or loaded before the parts are built. */
 interface Opened {
+  readonly chores: LooseTimers;
   readonly directory: DataDirectory;
   readonly diskSpace: DiskMonitor;
   /** The etcd port's code is loaded only if the port is configured. */
@@ -103,6 +104,7 @@ export class Parts {
   readonly options: ServerOptions;
   readonly directory: DataDirectory;
   readonly diskSpace: DiskMonitor;
+  readonly chores: LooseTimers;
   readonly events = new PastEvents(Date.now);
   readonly monitor: Monitor;
   readonly network: HttpNetwork;
@@ -111,14 +113,15 @@ export class Parts {
   readonly etcd: EtcdPort | undefined;
   readonly warnings: ServerWarnings;
 
-  constructor(options: ServerOptions, { directory, diskSpace, etcdCode }: Opened) {
+  constructor(options: ServerOptions, { chores, directory, diskSpace, etcdCode }: Opened) {
+    this.chores = chores;
     this.options = options;
     this.directory = directory;
     this.diskSpace = diskSpace;
     this.monitor = new Monitor({
       self: options.config.replicaId,
       clock: CLOCK,
-      scheduler: SCHEDULER,
+      scheduler: schedulerWith(chores),
       idleMs: () => performance.nodeTiming.idleTime,
       logger: options.logger,
       core: () => this.host.replica?.core,
@@ -141,7 +144,7 @@ export class Parts {
 
   /** Looks at what changes without an event. Returns a function that stops it. */
   startReviews(): () => void {
-    return CHORES.every(REVIEW_MS, () => {
+    return this.chores.every(REVIEW_MS, () => {
       const status = this.host.status();
       this.api.callerLoads.tick(CLOCK.nowMs());
       this.api.access.reviewJwts();
@@ -186,7 +189,7 @@ function etcdOptionsOf(parts: Parts): ConstructorParameters<typeof EtcdPort>[0] 
     clock: CLOCK,
     version: config.listen.etcd.version,
     dataDir: directory.path,
-    chores: CHORES,
+    chores: parts.chores,
     urlFile: join(directory.path, 'etcd-urls.json'),
     warn: (text) => logger.warn(text),
     tls: credentials.tls.client,
@@ -213,7 +216,7 @@ function buildNetwork(parts: Parts): HttpNetwork {
         parts.monitor.hear(from, message);
         parts.host.peers.onMessage(from, message, said);
         // Heartbeats are what wakes an idle follower, whose own timer hardly ever fires.
-        if (message.type === 'heartbeat') CHORES.fireDue();
+        if (message.type === 'heartbeat') parts.chores.fireDue();
       },
       knownWritesFor: (peer, type) => parts.host.peers.knownWritesFor(peer, type),
       isLost: () => parts.host.peers.isLost(),
@@ -239,7 +242,7 @@ function buildNetwork(parts: Parts): HttpNetwork {
       if (isOver) logger.info(`resolved: ${text}`);
       else logger.warn(text);
     },
-    timers: { ...SYSTEM_TIMERS, afterAbout: CHORES.after },
+    timers: { ...SYSTEM_TIMERS, afterAbout: parts.chores.after },
     random: Math.random,
     limits: {
       ...limitsFor(config.timing.leaderTimeoutMs),
@@ -286,6 +289,8 @@ function buildHost(parts: Parts): Host {
       readLeaseProblem(config.timing, lengthMs, roundTripMs),
     clock: CLOCK,
     scheduler: monitor.scheduler,
+    chores: parts.chores,
+    onRest: (isResting) => parts.chores.setResting(isResting),
     meter: monitor,
     diskSpace,
     limits: replicaLimits(config),

@@ -4,13 +4,14 @@
  */
 import { etcdAddressOf } from '../config/etcd-settings.ts';
 import { bufferSizesOf } from '../config/memory-limit.ts';
+import { LooseTimers } from '../runtime/loose-timers.ts';
 import { openHttpPorts } from './http-ports.ts';
 import { diskMarks, stopMsOf } from './limits.ts';
 import { isDiskFullError } from '../storage/database/storage-error.ts';
 import { openDataDirectory } from '../storage/directory/data-directory.ts';
 import { openDiskMonitor } from '../storage/directory/disk-monitor.ts';
 import { releaseReservesForStart } from '../storage/directory/reserve-file.ts';
-import { CHORES, ownEtcdUrl, Parts, type Server, type ServerOptions } from './parts.ts';
+import { ownEtcdUrl, Parts, type Server, type ServerOptions } from './parts.ts';
 import { openWaitingServer } from './waiting-server.ts';
 
 /** Opens a replica, or a server that waits for room if the disk is full or has just been. */
@@ -45,10 +46,11 @@ async function openReplica(options: ServerOptions): Promise<Server> {
       writeBufferBytes,
     });
     opened.push(() => directory.close());
+    const chores = new LooseTimers();
     const diskSpace = await openDiskMonitor(directory.path, {
       marks: diskMarks(config),
       onFailed: (err) => logger.warn({ err }, 'could not measure the free disk space'),
-      afterAbout: CHORES.after,
+      afterAbout: chores.after,
     });
     opened.push(() => diskSpace.close());
     const etcdAddress = etcdAddressOf(config);
@@ -64,7 +66,7 @@ async function openReplica(options: ServerOptions): Promise<Server> {
         options.restartServer(error);
       });
     };
-    const parts = new Parts({ ...options, onFatal }, { directory, diskSpace, etcdCode });
+    const parts = new Parts({ ...options, onFatal }, { chores, directory, diskSpace, etcdCode });
     const { api, etcd, host, monitor, network } = parts;
     opened.push(() => monitor.close());
     await network.open();
@@ -81,6 +83,7 @@ async function openReplica(options: ServerOptions): Promise<Server> {
     if (etcdAddress !== undefined) await etcd?.listen(etcdAddress);
     ports.push(etcd);
     const httpPorts = await openHttpPorts(options, {
+      chores,
       api,
       replica: host,
       etcdUrl: etcdAddress && (() => ownEtcdUrl(parts)),

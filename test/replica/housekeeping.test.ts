@@ -1,4 +1,4 @@
-/** An idle replica wakes up rarely, and still reacts in time. */
+/** Even without a rest, an idle replica wakes up rarely, and still reacts in time. */
 import { expect, test, vi } from 'vitest';
 import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from '../../src/replica/limits.ts';
 import { CalmWorld, put } from './calm-world.ts';
@@ -8,7 +8,7 @@ const SETTLED_MS = 3_000;
 const { core, tickMs } = DEFAULT_REPLICA_LIMITS;
 
 function idleWorld(limits: Partial<ReplicaLimits> = {}): CalmWorld {
-  const world = new CalmWorld(3, limits).start();
+  const world = new CalmWorld(3, { restMs: 0, ...limits }).start();
   world.runMs(SETTLED_MS);
   return world;
 }

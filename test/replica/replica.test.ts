@@ -11,7 +11,7 @@ function replicaOf(world: CalmWorld, id = world.leader): Replica {
 }
 
 test('late heartbeats raise the reported election timeout, and are named as its cause', () => {
-  const world = new CalmWorld().start();
+  const world = new CalmWorld(3, { restMs: 0 }).start();
   world.runMs(3_000);
   const [follower = 0] = world.followers;
   const { adaptiveTimeout } = replicaOf(world, follower).health;

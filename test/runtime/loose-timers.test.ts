@@ -46,3 +46,19 @@ test('a cancelled timer does not fire, and the last one lets the process end', (
   expect(action).not.toHaveBeenCalled();
   expect(vi.getTimerCount()).toBe(0);
 });
+
+test('in a rest, chores run with the one heartbeat of a second, and speed up again after it', () => {
+  useFakeClock();
+  const timers = new LooseTimers();
+  const chores = startChores(timers);
+  timers.setResting(true);
+  const beatsMs = Array.from({ length: 10 }, () => {
+    vi.advanceTimersByTime(1_002);
+    timers.fireDue();
+    return performance.now();
+  });
+  for (const { timesMs } of chores) expect(timesMs).toEqual(beatsMs);
+  timers.setResting(false);
+  vi.advanceTimersByTime(1_000);
+  expect(chores[0]?.timesMs).toHaveLength(19);
+});

@@ -147,6 +147,7 @@ export const SAMPLES: Samples = {
   epochEnded: [{ type: 'epochEnded', epoch, slot: 14 }],
   forward: [forward, { ...forward, trace: true }],
   trace: [{ type: 'trace', ballot, slot: 12 }],
+  wake: [{ type: 'wake', forMs: 600 }],
   traced: [{ type: 'traced', ballot, slot: 12, heldUs: 0 }],
   forwarded: [
     { type: 'forwarded', id, outcome: { type: 'unknown', reason: 'steppedDown' } },

@@ -1,7 +1,7 @@
 /**
- * Measures the event loop by how late the replica's own timers fire: every tick under load, and at
- * least five times a second when it is idle. Node's `monitorEventLoopDelay` would wake an idle
- * replica a hundred times a second.
+ * Measures the event loop by how late the replica's own timers fire: every tick under load, and
+ * rarely in a rest. Node's `monitorEventLoopDelay` would wake an idle replica a hundred times a
+ * second.
  */
 import type { Clock, Scheduler } from '../../runtime/clock.ts';
 import { Spans } from './spans.ts';

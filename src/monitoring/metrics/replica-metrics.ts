@@ -161,6 +161,10 @@ export function runningMetrics(host: { readonly replica: Replica | undefined }):
           ? undefined
           : host.replica.health.adaptiveTimeout.timeoutMs / MS_PER_S,
     ),
+    synod_resting: gauge(
+      '1 while the cluster rests: nothing is stuck, and heartbeats are rare.',
+      () => host.replica && Number(host.replica.isResting),
+    ),
     synod_keys: gauge(`Keys in the store. ${late}`, () => host.replica?.store.size.keys),
     synod_data_bytes: gauge(
       'Size of all keys with their current values and metadata. An estimate of their disk ' +

@@ -24,7 +24,7 @@ import { clusterTimeMs, noteStamp } from './cluster-time.ts';
 import { hearFollower, hearHeartbeat, isRoundTooHigh } from './election.ts';
 
 /** Tells all peers that this leader is alive and which slots are chosen. */
-export function sendHeartbeats(context: StepContext, role: Leader): void {
+export function sendHeartbeats(context: StepContext, role: Leader, restMs?: number): void {
   const { core } = context;
   const { epoch } = core.membership;
   const { chosenUpTo } = core.learner;
@@ -40,7 +40,7 @@ export function sendHeartbeats(context: StepContext, role: Leader): void {
   for (const peer of peersOf(core)) {
     const fresh = freshnessFor(context, role, peer);
     const grant = grantMemberLease(context, role, peer);
-    const own = { ...(fresh && { fresh }), ...(grant && { grant }) };
+    const own = { ...(fresh && { fresh }), ...(grant && { grant }), ...(restMs && { restMs }) };
     sendNow(context, peer, { type: 'heartbeat', ...heartbeat, ...lease, ...time, ...own });
   }
 }

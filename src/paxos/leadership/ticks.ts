@@ -75,9 +75,15 @@ function progressOf({ learner }: CoreState, { reports }: Candidate): number {
   return progress;
 }
 
-export function tickLeader(context: StepContext, role: Leader, diskStalled: boolean): void {
+/** `passed` is 0 in a rest, when no heartbeat is due and none is answered. */
+export function tickLeader(
+  context: StepContext,
+  role: Leader,
+  diskStalled: boolean,
+  passed: 0 | 1 = 1,
+): void {
   const { core } = context;
-  for (const [peer, ticks] of role.ticksSinceHeard) role.ticksSinceHeard.set(peer, ticks + 1);
+  for (const [peer, ticks] of role.ticksSinceHeard) role.ticksSinceHeard.set(peer, ticks + passed);
   if (diskStalled) {
     stepDown(context, roleCause('own_disk_silent'));
     return;
@@ -89,7 +95,7 @@ export function tickLeader(context: StepContext, role: Leader, diskStalled: bool
   tickHolders(context, role);
   forgetChosen(core, role);
   deliverChosen(context, role);
-  role.heartbeatIn -= 1;
+  role.heartbeatIn -= passed;
   if (role.heartbeatIn <= 0) sendHeartbeats(context, role);
   retransmit(context, role);
   tickReads(context, role);

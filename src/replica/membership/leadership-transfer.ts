@@ -35,6 +35,10 @@ export class LeadershipTransfer {
     this.#network = network;
   }
 
+  get isIdle(): boolean {
+    return this.#pending.length === 0;
+  }
+
   /** Starts a transfer from any replica. Calls `done` when `to` leads or the deadline passes. */
   start(request: TransferRequest): void {
     if (this.#loop.isStopped) {

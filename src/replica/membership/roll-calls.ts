@@ -48,6 +48,10 @@ export class RollCalls {
     this.#options = options;
   }
 
+  get isIdle(): boolean {
+    return this.#open.size === 0;
+  }
+
   start(call: RollCall): { cancel(): void } {
     const { clock, loop, tickMs } = this.#options;
     const limitMs = Math.max(ROLL_CALL_MS, 2 * leaderTimeoutTicksOf(loop.core) * tickMs);
@@ -55,6 +59,7 @@ export class RollCalls {
     const open = { from: call.role.nextSlot, untilMs, voted: new Set<ReplicaId>(), ...call };
     this.#open.add(open);
     this.#proposeAtMs = 0;
+    loop.wake();
     return { cancel: () => this.#open.delete(open) };
   }
 

@@ -52,14 +52,23 @@ interface Delay {
   readonly cause: Slowness;
 }
 
+interface HeardBeat {
+  readonly ballot: Ballot;
+  readonly beat: number;
+  /** When the next one is due. */
+  dueAtMs: number;
+  readonly intervalMs: number;
+}
+
 export class AdaptiveTimeout {
   readonly #limits: ReplicaLimits;
   readonly #minMs: number;
+  readonly #heartbeatMs: number;
   /** Observed delays, ordered from the oldest and longest to the newest and shortest. */
   #delays: Delay[] = [];
   #recentFromMs = Number.NEGATIVE_INFINITY;
   /** The latest heartbeat of each peer. */
-  readonly #heartbeats = new Map<ReplicaId, { ballot: Ballot; beat: number; atMs: number }>();
+  readonly #heartbeats = new Map<ReplicaId, HeardBeat>();
   #echoedNonce: number | undefined;
   /** The latest pre-vote, campaign and leadership, kept so that late responses can be timed. */
   readonly #asked = new Map<string, { role: Checking | Candidate; atMs: number }>();
@@ -69,6 +78,7 @@ export class AdaptiveTimeout {
   constructor(limits: ReplicaLimits) {
     this.#limits = limits;
     this.#minMs = limits.core.leaderTimeoutTicks * limits.tickMs;
+    this.#heartbeatMs = limits.core.heartbeatTicks * limits.tickMs;
   }
 
   /** Ticks added to the minimum election timeout. */
@@ -121,6 +131,11 @@ export class AdaptiveTimeout {
     }
   }
 
+  /** A rest has ended, so the next heartbeat is due now. */
+  expectHeartbeat(nowMs: number): void {
+    for (const last of this.#heartbeats.values()) last.dueAtMs = Math.min(last.dueAtMs, nowMs);
+  }
+
   /** Forgets a disconnected peer's last heartbeat, so that its restart is not taken for a delay. */
   linkClosed(peer: ReplicaId): void {
     this.#heartbeats.delete(peer);
@@ -144,17 +159,17 @@ export class AdaptiveTimeout {
     const last = this.#heartbeats.get(from);
     if (last === undefined || !isHigher(core.acceptor.promised, last.ballot)) return;
     this.#heartbeats.delete(from);
-    this.#note(DEPOSED, nowMs - last.atMs, nowMs);
+    this.#note(DEPOSED, nowMs - last.dueAtMs + this.#heartbeatMs, nowMs);
   }
 
   #hearHeartbeat(core: CoreState, nowMs: number, from: ReplicaId, message: Heartbeat): void {
-    const { ballot, beat, fresh } = message;
+    const { ballot, beat, fresh, restMs = this.#heartbeatMs } = message;
     const last = this.#heartbeats.get(from);
     const isNext = last !== undefined && isSame(last.ballot, ballot);
     if (isHigher(core.acceptor.promised, ballot) || (isNext && beat <= last.beat)) return;
-    this.#heartbeats.set(from, { ballot, beat, atMs: nowMs });
-    const intervalMs = this.#limits.core.heartbeatTicks * this.#limits.tickMs;
-    const lateMs = isNext ? nowMs - last.atMs - intervalMs : 0;
+    this.#heartbeats.set(from, { ballot, beat, dueAtMs: nowMs + restMs, intervalMs: restMs });
+    const intervalMs = last?.intervalMs ?? this.#heartbeatMs;
+    const lateMs = isNext ? nowMs - last.dueAtMs : 0;
     this.#note('heartbeats came late', lateMs, nowMs);
     // A leader repeats its echo while responses are lost, so only the first one times a round trip.
     if (fresh !== undefined && fresh.nonce !== this.#echoedNonce) {

@@ -9,6 +9,7 @@ import { memberLeaseReadIndex } from '../../paxos/member-leases/holding.ts';
 import type { CapacityLevel, Message, Status } from '../../paxos/messages.ts';
 import type { AcceptorLog } from '../../storage/log/acceptor-log.ts';
 import type { Network } from '../../transport/network.ts';
+import type { ReplicaLimits } from '../limits.ts';
 import type { ReadGrant } from '../outcomes.ts';
 import type { Distances } from './distances.ts';
 import type { Divergence } from '../../repair/divergence.ts';
@@ -40,6 +41,8 @@ export interface MemberStatus {
 
 /** A peer counts as unreachable after this many status intervals without a message. */
 const REACHABLE_STATUSES = 5;
+/** If the cluster rests: after a whole rest, and this many. */
+const STATUSES_AFTER_REST = 3;
 
 export interface PeersOptions {
   readonly self: ReplicaId;
@@ -48,7 +51,7 @@ export interface PeersOptions {
   readonly clock: Clock;
   readonly diskSpace: DiskSpace;
   readonly memory: { readonly level: CapacityLevel; readonly responseLevel: CapacityLevel };
-  readonly limits: { readonly statusMs: number; readonly tickMs: number };
+  readonly limits: Pick<ReplicaLimits, 'restMs' | 'statusMs' | 'tickMs'>;
   readonly version: string;
   readonly divergence: Divergence;
   readonly distances: Pick<Distances, 'toFollowerMs'>;
@@ -66,7 +69,10 @@ export class Peers {
   readonly #heardAtMs = new Map<ReplicaId, number>();
   readonly #readiness: ReadReadiness;
   readonly #beganAtMs: number;
-  #leaderSeenAtMs: number;
+  /** Infinite until a tick finds no leader: in a rest, the last tick can be long ago. */
+  #leaderlessSinceMs: number;
+  /** The longest rest that a leader may announce. */
+  #restMs: number;
   /** The status that was last sent, as JSON; empty if the last interval was skipped. */
   #sentStatus = '';
   /** A commit notification from the leader whose slots are not all applied here yet. */
@@ -81,12 +87,14 @@ export class Peers {
     this.#options = options;
     this.#readiness = new ReadReadiness(options.limits.tickMs);
     this.#beganAtMs = options.clock.nowMs();
-    this.#leaderSeenAtMs = this.#beganAtMs;
+    this.#leaderlessSinceMs = this.#beganAtMs;
+    this.#restMs = options.limits.restMs;
   }
 
   /** Records that a message arrived from a peer. */
   note(core: CoreState, from: ReplicaId, message: Message): void {
     this.#heardAtMs.set(from, this.#options.clock.nowMs());
+    if (message.type === 'heartbeat') this.#restMs = Math.max(this.#restMs, message.restMs ?? 0);
     if (message.type === 'status') {
       this.#statuses.set(from, message);
       // Nobody is ahead of the leader, however long its status was under way.
@@ -116,7 +124,9 @@ export class Peers {
   }
 
   tick(core: CoreState, nowMs: number): void {
-    if (knowsLeader(core)) this.#leaderSeenAtMs = nowMs;
+    this.#leaderlessSinceMs = knowsLeader(core)
+      ? Infinity
+      : Math.min(this.#leaderlessSinceMs, nowMs);
     this.#readiness.check(core, nowMs, this.#options.adaptiveTimeout.extraMs);
     this.#refresh(core, knownAsOf(core, nowMs));
   }
@@ -134,7 +144,7 @@ export class Peers {
 
   /** How long no leader has been known, in ms. */
   leaderlessMs(core: CoreState, nowMs: number): number {
-    return knowsLeader(core) ? 0 : nowMs - this.#leaderSeenAtMs;
+    return knowsLeader(core) ? 0 : Math.max(0, nowMs - this.#leaderlessSinceMs);
   }
 
   /** How old the state of this replica may be, in ms; infinite if it is not known. */
@@ -155,8 +165,13 @@ export class Peers {
     };
   }
 
-  /** Sends this replica's status to every peer. An unchanged status is sent every other time. */
-  sendStatus(core: CoreState, revision: number, slowDiskMs: number | undefined): void {
+  /** Sends the status to every peer. Outside a rest, an unchanged one is sent every other time. */
+  sendStatus(
+    core: CoreState,
+    revision: number,
+    slowDiskMs: number | undefined,
+    isResting = false,
+  ): void {
     const { diskSpace, distances, divergence, log, memory, network, self, version } = this.#options;
     const { membership } = core;
     const { slot, hash } = divergence.nextReport();
@@ -180,7 +195,7 @@ export class Peers {
       known: log.known,
     };
     const text = JSON.stringify(status);
-    if (text === this.#sentStatus) {
+    if (text === this.#sentStatus && !isResting) {
       this.#sentStatus = '';
       return;
     }
@@ -287,7 +302,8 @@ export class Peers {
   /** How long a peer may send nothing before it counts as unreachable. */
   get silentMs(): number {
     const { limits, adaptiveTimeout } = this.#options;
-    return REACHABLE_STATUSES * limits.statusMs + adaptiveTimeout.extraMs;
+    const restingMs = this.#restMs + STATUSES_AFTER_REST * limits.statusMs;
+    return Math.max(REACHABLE_STATUSES * limits.statusMs, restingMs) + adaptiveTimeout.extraMs;
   }
 
   #isSilent(id: ReplicaId): boolean {

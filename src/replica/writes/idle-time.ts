@@ -62,7 +62,7 @@ export class IdleTime {
     const { loop, store } = this.#options;
     const { start, end } = duesFrom(0);
     const mayExpire =
-      store.timers.size > 0 || store.index.count(start, end) > 0 || this.#nextTokenMs() < Infinity;
+      store.timers.size > 0 || store.index.count(start, end) > 0 || this.nextTokenMs() < Infinity;
     if (mayExpire && leaderOf(loop.core) !== undefined) this.#save(STOPPING_MS);
   }
 
@@ -76,14 +76,15 @@ export class IdleTime {
 
   #dueMs(uptimeMs: number): number {
     const { expiry, store } = this.#options;
-    const tokenMs = this.#nextTokenMs();
+    const tokenMs = this.nextTokenMs();
     const leftMs = Math.min(tokenMs, expiry.nextMs) - store.timeMs;
     if (leftMs === Infinity) return Infinity;
     const unsavedMs = Math.min(MAX_UNSAVED_MS, UPTIME_SHARE * uptimeMs, LEFT_SHARE * leftMs);
     return Math.min(tokenMs, store.timeMs + Math.max(MIN_UNSAVED_MS, unsavedMs));
   }
 
-  #nextTokenMs(): number {
+  /** The cluster time at which the next token expires. */
+  nextTokenMs(): number {
     const { access, store } = this.#options;
     const [{ tokens }, { timeMs }] = [access(), store];
     if (tokens !== this.#tokens || this.#nextMs <= timeMs) {

@@ -31,7 +31,7 @@ export interface DiskMonitorOptions {
 
 /** Bounds of the poll interval, which adapts to how soon the fastest writer could fill the disk. */
 const MIN_POLL_MS = 50;
-const MAX_POLL_MS = 500;
+const MAX_POLL_MS = 1_000;
 const MAX_WRITTEN_BYTES_PER_MS = 1024 * 1024;
 /** Minimum disk headroom: a few LevelDB memtables, since free space can change that abruptly. */
 const MIN_HEADROOM_BYTES = 64 * 1024 * 1024;

@@ -67,8 +67,8 @@ function parseAccepted(value: unknown): Accepted {
 
 function parseHeartbeat(value: unknown): Heartbeat {
   const names = ['type', 'epoch', 'ballot', 'beat', 'chosenUpTo'];
-  const fields = exactFields(value, names, ['sentAtMs', 'fresh', 'timeMs', 'grant']);
-  const { fresh, grant, sentAtMs, timeMs } = fields;
+  const fields = exactFields(value, names, ['sentAtMs', 'fresh', 'timeMs', 'grant', 'restMs']);
+  const { fresh, grant, restMs, sentAtMs, timeMs } = fields;
   return {
     type: 'heartbeat',
     ...parseEpochAndBallot(fields.epoch, fields.ballot),
@@ -78,6 +78,7 @@ function parseHeartbeat(value: unknown): Heartbeat {
     ...(fresh === undefined ? {} : { fresh: parseFreshness(fresh) }),
     ...(timeMs === undefined ? {} : { timeMs: integer(timeMs, 0) }),
     ...(grant === undefined ? {} : { grant: parseGrant(grant) }),
+    ...(restMs === undefined ? {} : { restMs: integer(restMs, 1, MAX_REMAINING_MS) }),
   };
 }
 

@@ -42,6 +42,7 @@ export function encodeMessage(message: StreamMessage): string {
     case 'epochEnded':
     case 'trace':
     case 'traced':
+    case 'wake':
     case 'hello':
     case 'introduce':
     case 'genesis':

@@ -4,7 +4,7 @@ import { NOTICE } from '../../notices/notice-schema.ts';
 import { compareBallots } from '../../paxos/ballot.ts';
 import { MAX_MEMBERS } from '../../paxos/membership.ts';
 import type { PromiseMessage } from '../../paxos/messages.ts';
-import { MAX_PARTS, MAX_PROPOSALS } from '../limits.ts';
+import { MAX_PARTS, MAX_PROPOSALS, MAX_REMAINING_MS } from '../limits.ts';
 import { BALLOT, belongsTo, PROPOSAL, USED_BALLOT } from './proposal-json.ts';
 import {
   COUNT,
@@ -91,6 +91,7 @@ export const MESSAGE = z.discriminatedUnion('type', [
   variant('epochEnded', { epoch: POSITIVE, slot: POSITIVE }),
   variant('trace', { ballot: USED_BALLOT, slot: POSITIVE }),
   variant('traced', { ballot: USED_BALLOT, slot: POSITIVE, heldUs: COUNT }),
+  variant('wake', { forMs: COUNT.max(MAX_REMAINING_MS) }),
   variant('hello', {}),
   variant('introduce', { incarnation: HEX_128, to: HEX_128.exactOptional() }),
   variant('genesis', { membership: MEMBERSHIP_RECORD }),

@@ -7,6 +7,8 @@
  *   trace      leader --trace--> all                "trace this slot"; its accept follows
  *              leader <--traced-- each              how long it took there; its accepted follows
  *
+ *   rest       anyone --wake--> all                 "send heartbeats, and run your election timers"
+ *
  *   bootstrap  anyone --introduce--> all            "this is my incarnation, I have no genesis"
  *              founder --genesis--> all             the first membership
  *              founder <--genesisStored-- each      or <--genesisRefused--
@@ -76,6 +78,13 @@ export interface Traced {
   readonly heldUs: number;
 }
 
+/** Ends a rest (replica/rest.ts). */
+export interface Wake {
+  readonly type: 'wake';
+  /** The leader is not to begin another one for this long. */
+  readonly forMs: number;
+}
+
 export interface Introduce {
   readonly type: 'introduce';
   readonly incarnation: Incarnation;
@@ -107,7 +116,7 @@ export interface GenesisRefused {
 
 export type BootstrapMessage = Introduce | Genesis | GenesisStored | GenesisRefused;
 
-export type PeerMessage = Message | Forward | Forwarded | Trace | Traced | BootstrapMessage;
+export type PeerMessage = Message | Forward | Forwarded | Trace | Traced | Wake | BootstrapMessage;
 
 /** The first message of a stream. It tells both ends who the other one is. */
 export interface Hello {

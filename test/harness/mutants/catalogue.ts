@@ -26,6 +26,7 @@ import { UNATTENDED_MEMBERS } from './catalogue/unattended-members.ts';
 import { HELD_LEASES } from './catalogue/held-leases.ts';
 import { HISTORY } from './catalogue/history.ts';
 import { OLD_EPOCHS } from './catalogue/old-epochs.ts';
+import { RESTS } from './catalogue/rests.ts';
 import { IDENTITY } from './catalogue/identity.ts';
 import { REPLICA } from './catalogue/replica.ts';
 import { RESUBMISSION } from './catalogue/resubmission.ts';
@@ -72,6 +73,7 @@ const BUGS: readonly Mutant[] = [
   ...ENGINE,
   ...HISTORY,
   ...OLD_EPOCHS,
+  ...RESTS,
 ];
 
 /** A plan, even an empty one, leaves out the worlds that only a plain seed draws. */

@@ -10,6 +10,7 @@ import {
   withMisplaced,
   withOldEpoch,
   withQuotas,
+  withRests,
   withTeams,
   withTokens,
   withTurnover,
@@ -39,7 +40,7 @@ export function planOf(
       ? { directed: 'volumeChurn', replicas: streams.of('churn').pick([3, 5]) }
       : plan;
   if (asked?.directed !== undefined) return { ...directedPlan(asked.directed, usual), ...asked };
-  const leased = withLeases(streams.of('leases'), usual);
+  const leased = withLeases(streams.of('leases'), withRests(streams.of('rests'), usual));
   const reading = withFollowerReads(streams.of('follower reads'), leased);
   const turning = withTurnover(streams.of('turnover'), reading);
   const misplacing = withMisplaced(streams.of('misplaced'), turning);

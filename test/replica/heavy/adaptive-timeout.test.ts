@@ -11,8 +11,9 @@ const CALM_MS = 3_000;
 const REQUEST_MS = 5_000;
 const IDS = [1, 2, 3];
 
+/** No client would notice these stalls in a rest. `rest.test.ts` has those that one does. */
 function calmWorld(limits = {}): CalmWorld {
-  const world = new CalmWorld(3, limits).start();
+  const world = new CalmWorld(3, { restMs: 0, ...limits }).start();
   world.runMs(CALM_MS);
   return world;
 }

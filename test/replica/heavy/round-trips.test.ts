@@ -6,8 +6,8 @@ import type { WriteTrace } from '../../../src/transport/write-trace.ts';
 import { CalmWorld, Pending, put } from '../calm-world.ts';
 
 const DELAY_MS = 10;
-/** By then the leader has noticed the distance, and told its followers. */
-const MEASURING_MS = 2_000;
+/** By then a resting leader has noticed the new distance, and told its followers. */
+const MEASURING_MS = 35_000;
 const READS = 21;
 const LOCK: Operation = { type: 'lockAcquire', name: 'a', ttlMs: 60_000, waitMs: 0 };
 const TRANSACTION: Operation = { type: 'transaction', guards: [], whenMet: [] };

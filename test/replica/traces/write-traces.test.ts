@@ -106,7 +106,7 @@ describe('at a follower', () => {
     const ids = world.replicas.map(({ id }) => id);
     world.network.calm(ids);
     world.network.lengthen(ids, 10);
-    world.runMs(3_000);
+    world.runMs(35_000);
     const [follower = 0] = world.followers;
     const { learned, roundTripUs = 0 } = traceOf(world, follower).forwarded ?? {};
     expect(learned?.from.slice(0, 2)).toEqual([world.leader, follower]);

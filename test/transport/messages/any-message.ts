@@ -108,6 +108,7 @@ export const other = variants<
     fresh: optional(fields({ nonce, ageMs: count })),
     timeMs: optional(count),
     grant: optional(fields({ nonce, upTo: slot })),
+    restMs: optional(fc.integer({ min: 1, max: 1_000 })),
   },
   heard: {
     epoch,
@@ -160,6 +161,7 @@ export const other = variants<
   epochEnded: { epoch, slot },
   trace: { ballot, slot },
   traced: { ballot, slot, heldUs: count },
+  wake: { forMs: fc.integer({ min: 0, max: 10_000 }) },
   hello: {},
   introduce: { incarnation: hex128, to: optional(hex128) },
   genesis: { membership: any.membership },

@@ -181,7 +181,10 @@ export class Calls {
     // The lease counts when the read arrives. The answer may then wait for the disk.
     const hasLease = consistency === 'lease' && host.replica?.requests.readLease.isHeld === true;
     if (hasLease) this.#options.ghost.leases.checkOnlyHolder(at.id);
-    host.read({ consistency, minRevision, deadlineMs, requiresLeader, keys: [key] }, (grant) => {
+    // Few reads ask for their staleness, because that keeps the cluster from resting for long.
+    const maxStalenessMs = [Infinity, deadlineMs / 10][invoked % 16];
+    const options = { consistency, minRevision, deadlineMs, requiresLeader, keys: [key] };
+    host.read({ ...options, ...(maxStalenessMs && { maxStalenessMs }) }, (grant) => {
       this.open -= 1;
       ended(grant);
       if (grant.type === 'granted') service.served();

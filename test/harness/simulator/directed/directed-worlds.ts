@@ -14,6 +14,7 @@ import { type DirectedWorld, Director } from './director.ts';
 import { FINITE_DISKS } from './finite-disks.ts';
 import { PEERS_REJOINED, PEERS_REPLACED, STATE_LOST_PEERS_REPLACED } from './long-absences.ts';
 import { NARROW_ACCEPTS, NARROW_SLOTS, NARROW_SNAPSHOT } from './narrow-links.ts';
+import { FAILURES_IN_REST } from './rests.ts';
 import { LEADER_RETURNS, SLOW_GO_BETWEEN } from './rival-leaders.ts';
 import { LEADER_CRASHES } from './sample-run.ts';
 import { STALE_COMMANDS, STALE_HEARTBEATS, WALL_CLOCK_SET_BACK } from './stale-clocks.ts';
@@ -50,6 +51,7 @@ import { UNCHOSEN_LOG } from './unchosen-log.ts';
 
 const DIRECTED_WORLDS: Readonly<Record<DirectedName, DirectedWorld>> = {
   leaderReturns: LEADER_RETURNS,
+  failuresInRest: FAILURES_IN_REST,
   slowGoBetween: SLOW_GO_BETWEEN,
   narrowSlots: NARROW_SLOTS,
   narrowSnapshot: NARROW_SNAPSHOT,

@@ -10,6 +10,7 @@
  *                 here all replicas answer.)
  *   4 extras      the faults may have lengthened the timeouts up to their bound: for a leader to step
  *                 down, for a follower to give it up, for a check, and for a campaign
+ *   1 rest        whose leader may have failed
  *   1 disk timeout, 1 request for chosen slots that was lost before, 3 status messages that show
  *                 which replicas are behind, 2 request deadlines, 1 back-off of the launcher,
  *                 2 rounds of the bootstrap
@@ -47,8 +48,9 @@ export class LivenessBounds {
   /** T_bound. */
   recoveryMs(slots: number): number {
     const { deadlineMs, launcherMs, limits, oldLevel, replicas } = this.#plan;
-    const { diskTimeoutMs, requestSweepMs, statusMs } = limits;
-    const byClocks = diskTimeoutMs + GOSSIPS * statusMs + 2 * (deadlineMs + requestSweepMs);
+    const { diskTimeoutMs, requestSweepMs, restMs, statusMs } = limits;
+    const byClocks =
+      restMs + diskTimeoutMs + GOSSIPS * statusMs + 2 * (deadlineMs + requestSweepMs);
     return (
       (MAX_TIMEOUTS + MAX_EXTRAS * (limits.maxTimeoutFactor - 1)) * this.timeoutMs +
       byClocks / (1 - this.#plan.clockDrift) +

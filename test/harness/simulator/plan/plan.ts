@@ -117,6 +117,7 @@ export interface Plan
 
 export const DIRECTED_NAMES = [
   'leaderReturns',
+  'failuresInRest',
   'slowGoBetween',
   'narrowSlots',
   'narrowSnapshot',

@@ -3,6 +3,7 @@
  * run two versions, start from an old epoch, ask clients for tokens, or use the operations of etcd. Each kind is drawn
  * from its own random stream, so that the other worlds stay as they are.
  */
+import { DEFAULT_REPLICA_LIMITS } from '../../../../src/replica/limits.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { ReplicaLimits } from '../../../../src/replica/limits.ts';
 import type { Random } from '../random.ts';
@@ -260,6 +261,17 @@ const WITH_QUOTAS = 0.25;
 export function withQuotas(random: Random, plan: Plan): Plan {
   if (!random.chance(WITH_QUOTAS)) return plan;
   return { ...plan, quotasEveryMs: plan.thinkMs * random.pick([1, 4, 10]) };
+}
+
+/** The length of a rest, in heartbeat intervals. */
+const RESTS = [3, 8, 20];
+const WITH_RESTS = 0.75;
+
+export function withRests(random: Random, plan: Plan, chance = WITH_RESTS): Plan {
+  const { core, tickMs } = plan.limits;
+  const longestMs = DEFAULT_REPLICA_LIMITS.restMs;
+  const restMs = Math.min(longestMs, random.pick(RESTS) * core.heartbeatTicks * tickMs);
+  return { ...plan, limits: { ...plan.limits, restMs: random.chance(chance) ? restMs : 0 } };
 }
 
 const WITH_TYPES = 0.1;

@@ -33,6 +33,10 @@ export const PROBES = {
   ledByOwnPromise: 'a replica became leader with only its own promise, though there are others',
   ownNoopNotFirst: "a leader's own NOOP was not its first proposal",
   campaignFromZero: 'a campaign asked for the log from its first slot',
+  // Rests
+  writeInRest: 'a resting replica was asked to vote',
+  wokenByPeer: 'a resting replica was woken by another',
+  campaignCheckInRest: 'a replica that had missed every wake-up was asked about a campaign',
   // Leaders
   staleAccepted: 'a vote arrived for a ballot that is over',
   acceptedAfterChosen: 'a vote arrived for a slot that was already chosen',

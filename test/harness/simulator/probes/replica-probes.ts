@@ -24,6 +24,12 @@ const SNAPSHOT_PROBES: { readonly [Fact in SnapshotFact]: ProbeName } = {
   noSpace: 'snapshotFailed',
 };
 
+const REST_PROBES: { readonly [Type in PeerMessage['type']]?: ProbeName } = {
+  accept: 'writeInRest',
+  wake: 'wokenByPeer',
+  checkCampaign: 'campaignCheckInRest',
+};
+
 const LOG_DAMAGE = /^(?:damaged record|the log lost synced writes)/;
 
 export class ReplicaProbes {
@@ -45,6 +51,8 @@ export class ReplicaProbes {
 
   /** As the message reaches the process, before the replica's loop handles it. */
   arrives(message: PeerMessage, replica: Replica | undefined): void {
+    const inRest = REST_PROBES[message.type];
+    if (inRest !== undefined && replica?.isResting === true) this.#probes.reached(inRest);
     switch (message.type) {
       case 'forward': {
         const role = replica?.core.role;

@@ -39,6 +39,7 @@ const EVIDENCE: Readonly<Record<Feature, Evidence>> = {
   locks: ['lockHeld', 'lockQueued', 'lockAwaited', 'lockBusy'],
   watches: ['watchTold'],
   etcdOperations: ['compacted', 'innerAfterWrite', 'rangeGuardFailed', 'keptValue', 'leaseNamed'],
+  rests: ({ isResting }) => isResting,
 };
 
 /** Returns a set that grows while the world runs. */

@@ -23,13 +23,18 @@ export const FEATURES = [
   'locks',
   'watches',
   'etcdOperations',
+  'rests',
 ] as const;
 
 export type Feature = (typeof FEATURES)[number];
 export type Pair = `${Feature} + ${Feature}`;
 
 /** The pairs that a long run need not reach, each with the reason why it cannot occur. */
-const IMPOSSIBLE: { readonly [Name in Pair]?: string } = {};
+const IMPOSSIBLE: { readonly [Name in Pair]?: string } = {
+  'memberLeases + rests': 'heartbeats renew read leases',
+  'leaderLease + rests': 'heartbeats renew read leases',
+  'upgrade + rests': 'the older level has no rests',
+};
 
 export const POSSIBLE_PAIRS: readonly Pair[] = pairsOf(FEATURES).filter(
   (pair) => !(pair in IMPOSSIBLE),
@@ -37,7 +42,10 @@ export const POSSIBLE_PAIRS: readonly Pair[] = pairsOf(FEATURES).filter(
 
 export function drawFeatures(seed: number): readonly Feature[] {
   const random = new RandomStreams(seed).of('features');
-  return FEATURES.filter(() => random.chance(0.5));
+  const drawn = FEATURES.filter(() => random.chance(0.5));
+  // With read leases nobody rests, so most worlds that drew both do without the leases.
+  if (!drawn.includes('rests') || random.chance(0.25)) return drawn;
+  return drawn.filter((feature) => feature !== 'memberLeases' && feature !== 'leaderLease');
 }
 
 /** `features` must be in the order of `FEATURES`. */

@@ -4,7 +4,7 @@ import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from '../../../../src/repl
 import { drawPlan } from '../plan/draw-plan.ts';
 import type { Plan } from '../plan/plan.ts';
 import { UNBOUNDED } from '../plan/replica-limits.ts';
-import { withLeases } from '../plan/special-worlds.ts';
+import { withLeases, withRests } from '../plan/special-worlds.ts';
 import { withState } from '../plan/state-worlds.ts';
 import type { Random, RandomStreams } from '../random.ts';
 import { type Feature, has } from './features.ts';
@@ -44,7 +44,8 @@ export function swarmPlan(
   const usual = { ...drawPlan(streams.of('plan'), { replicas, paces: PACES }), thinkMs };
   const hasLeases = has(asked, 'memberLeases') || has(asked, 'leaderLease');
   const stored = withState(streams.of('state'), usual);
-  const plan = withLeases(streams.of('leases'), stored, Number(hasLeases));
+  const resting = withRests(streams.of('rests'), stored, when('rests', 1));
+  const plan = withLeases(streams.of('leases'), resting, Number(hasLeases));
   const quorums = drawQuorums(random, replicas);
   return {
     ...plan,
@@ -92,6 +93,7 @@ function drawSettings(random: Random, drawn: ReplicaLimits, asked: Partial<Plan>
     ...real,
     core: { ...drawn.core, openBytes, openSlots, leaseGrantMs },
     tickMs: drawn.tickMs,
+    restMs: drawn.restMs,
     requestSweepMs: drawn.requestSweepMs,
     slotBytes: drawn.slotBytes,
     maxTimeoutFactor: drawn.maxTimeoutFactor,

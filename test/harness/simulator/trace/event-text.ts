@@ -9,6 +9,7 @@ const MAX_PROPOSALS = 3;
 const QUIET: ReadonlySet<string> = new Set([
   'heartbeat',
   'heard',
+  'wake',
   'status',
   'introduce',
   'genesisStored',

@@ -81,6 +81,7 @@ export function messageBody(message: PeerMessage): MessageBody {
     case 'trace':
     case 'traced':
       return { type, ballot: formatBallot(message.ballot), slot: message.slot };
+    case 'wake':
     case 'introduce':
     case 'genesis':
     case 'genesisStored':
