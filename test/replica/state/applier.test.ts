@@ -451,7 +451,7 @@ describe('values on the disk', () => {
     const bench = withValues(['a', 'b', 'c', 'd'], '5');
     const count = { type: 'list', start: '', limit: 1, keysOnly: true, count: true } as const;
     const guards = [{ type: 'version', key: 'c', comparison: '=', operand: 1 } as const];
-    bench.push(2, put('a', 'any text'), { type: 'delete', key: 'b', prev: false });
+    bench.push(2, put('a', '10.0.0.1:80'), { type: 'delete', key: 'b', prev: false });
     bench.push(3, { type: 'transaction', guards, whenMet: [count] }, deleteRange(''));
     bench.settle();
     expect([bench.keys, bench.store.loads]).toEqual([[], []]);
@@ -459,7 +459,7 @@ describe('values on the disk', () => {
 
   test('are loaded together for the puts that may keep a type', () => {
     const bench = withValues(['a', 'b', 'c'], '5');
-    bench.push(2, put('a', 'false'), put('b', 'any text'), put('c', '6'));
+    bench.push(2, put('a', 'false'), put('b', '10.0.0.1:80'), put('c', '6'));
     bench.settle();
     expect(bench.store.loads).toEqual([['a', 'c']]);
   });
