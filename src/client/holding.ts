@@ -63,6 +63,10 @@ export class Holding implements Holder {
     return this.#renewal.expiresInMs;
   }
 
+  onRenewal(listener: (() => void) | undefined): void {
+    this.#renewal.onRenewed = listener;
+  }
+
   notify(code: keyof typeof DETAILS): void {
     if (code === 'released') this.#givenUp.abort();
     if (this.#released !== undefined) return;

@@ -127,6 +127,11 @@ export class Lock extends Held {
     this.#holding = holding;
   }
 
+  /** Sets the one listener that hears when `expiresInMs` has grown, for the CLI. */
+  static onRenewal(lock: Lock, listener: (() => void) | undefined): void {
+    lock.#holding.onRenewal(listener);
+  }
+
   /**
    * How long the lock cannot expire, even if no renewal succeeds. It can still be revoked.
    *

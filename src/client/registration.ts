@@ -149,6 +149,21 @@ export class Registration<Value = unknown> implements AsyncDisposable {
     throw new LeaseLost({ code: 'key_deleted', detail, ...REFUSED });
   }
 
+  /** Removes the key that a released registration has left in an outage, however long that lasts. */
+  static async removeLeftKey(released: Registration, signal: AbortSignal): Promise<void> {
+    const [requests, call] = [released.#requests, { signal, timeoutMs: RELEASE_MS }];
+    while (!signal.aborted) {
+      try {
+        const { item } = await read(requests, released.#entry.key, call);
+        if (item?.lease !== undefined && released.#isLeftByUs(item))
+          await requests.ask(LEASES.revoke(item.lease, call));
+        return;
+      } catch (error) {
+        await pause(isPassing(error) ? AGAIN_MS : FAILED_MS, signal);
+      }
+    }
+  }
+
   private constructor(
     requests: Requests,
     entry: Entry<Value>,

@@ -27,12 +27,13 @@ export interface RenewOptions {
 const RENEWED_AFTER = 1 / 3;
 const ATTEMPT = 1 / 6;
 /** The fraction of the TTL that is safe to rely on: a replica's clock may run 5 % fast. */
-const CERTAIN = 0.95;
+export const CERTAIN = 0.95;
 const LONGEST_ATTEMPT_MS = 2_000;
 /** Caps the renewal interval at a day, because very long delays overflow a timer. */
 const LONGEST_PAUSE_MS = 86_400_000;
 
 export class Renewal {
+  onRenewed: (() => void) | undefined;
   readonly #options: RenewalOptions;
   readonly #lost = new AbortController();
   readonly #stopping = new AbortController();
@@ -80,11 +81,20 @@ export class Renewal {
   }
 
   async #renew(signal: AbortSignal): Promise<void> {
-    const { renew, ttlMs } = this.#options;
-    const timeoutMs = this.#renewedMs + ttlMs * CERTAIN - performance.now();
-    if (timeoutMs <= 0) throw new Error('it was not renewed in time');
+    const { graceMs = 0, renew, ttlMs } = this.#options;
     const attemptMs = clamp(ttlMs * ATTEMPT, LONGEST_ATTEMPT_MS);
-    this.#renewedMs = await renew({ timeoutMs, attemptMs, signal });
+    const sentAtMs = await renew({ timeoutMs: this.#timeLeftMs(), attemptMs, signal });
+    // During a pause, the watchdog of a lock's holder may have begun to stop the work.
+    if (graceMs > 0) this.#timeLeftMs();
+    this.#renewedMs = sentAtMs;
+    this.onRenewed?.();
+  }
+
+  /** How long a renewal may still take. Throws if that time is over. */
+  #timeLeftMs(): number {
+    const leftMs = this.#renewedMs + this.#options.ttlMs * CERTAIN - performance.now();
+    if (leftMs <= 0) throw new Error('this process was paused, or too busy');
+    return leftMs;
   }
 
   #lose(cause: unknown): void {

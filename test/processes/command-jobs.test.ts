@@ -1,8 +1,10 @@
 /** The programs that `lock`, `elect` and `watch` run. The slow cases are in test/commands. */
+import { randomUUID } from 'node:crypto';
 import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { processesOfPs } from '../../src/cli/coordination/process-family.ts';
+import { connect } from '../../src/client/client.ts';
 import { sharedCluster } from '../support/cluster.ts';
 import { revokeLock, startJob, stateOf } from './jobs.ts';
 import { eventually } from '../support/until.ts';
@@ -14,6 +16,12 @@ const url = (): string => cluster().replica(1).clientUrl;
 const synod = (...words: readonly string[]) => new SynodCommand([url()]).run(words);
 /** The worker has another session, and no parent. */
 const ESCAPES = '(setsid sh worker &); sleep 100';
+/** Prints a line for each SIGTERM, and goes on. */
+const COUNTS = [
+  'sh',
+  '-c',
+  'trap "echo TERM" TERM; echo "pid $$"; while :; do sleep 100 & wait; done',
+];
 /** Prints the pid of the program. */
 const KILLED_AFTER_SPAWN = `
   require('node:diagnostics_channel').subscribe('child_process', ({ process: child }) => {
@@ -42,6 +50,46 @@ test('elect leaves a permanent key of its name alone, and runs nothing', async (
   expect(await synod('get', 'chief')).toMatchObject({ stdout: 'precious' });
 });
 
+test('elect restores its key after a delete and after a put, and says so', async () => {
+  await using store = connect(url());
+  const elect = new SynodCommand([url()]).start(['elect', 'kept', '--value', 'a']);
+  await elect.printed('elected');
+  const held = { text: 'a', lease: (await store.get('kept'))?.lease };
+  await store.delete('kept');
+  await elect.printed('the key "kept" was deleted; restored it');
+  expect(await store.get('kept')).toMatchObject(held);
+  const { revision } = await store.put('kept', 'wrong');
+  await elect.printed(`the key "kept" was overwritten at revision ${revision}; restored it`);
+  expect(await store.get('kept')).toMatchObject(held);
+
+  await store.put('kept', 'changed under the lease', { lease: held.lease });
+  await store.delete('kept');
+  await eventually(async () => (await store.get('kept'))?.text === 'changed under the lease');
+  elect.signal('SIGTERM');
+  expect([(await elect.ended).status, await store.get('kept')]).toEqual([0, undefined]);
+});
+
+test('elect leaves alone a new key that has taken the place of its own', async () => {
+  await using store = connect(url());
+  const elect = new SynodCommand([url()]).start(['elect', 'ousted', '--value', 'a', '--ttl', '1m']);
+  await elect.printed('elected');
+  elect.signal('SIGSTOP');
+  await store.delete('ousted');
+  await store.put('ousted', 'precious');
+  elect.signal('SIGCONT');
+  await elect.printed('another key has taken the name "ousted"');
+  expect((await store.delete('ousted', { prev: true })).prev?.text).toBe('precious');
+  await eventually(async () => (await store.get('ousted'))?.text === 'a');
+});
+
+test.each(['lock', 'elect'])('%s refuses a TTL that is too short to be renewed', async (name) => {
+  expect(await synod(name, 'brief', '--ttl', '1ms', 'echo', 'ran')).toEqual({
+    status: 2,
+    stdout: '',
+    stderr: expect.stringContaining('give at least 1s'),
+  });
+});
+
 test('without /proc, ps finds the parent of a process', ({ skip }) => {
   skip(!existsSync('/bin/ps'), 'ps is missing');
   expect(processesOfPs().find(({ pid }) => pid === process.pid)?.parent).toBe(process.ppid);
@@ -49,6 +97,59 @@ test('without /proc, ps finds the parent of a process', ({ skip }) => {
 
 const canWatchJobs = existsSync('/proc/self') && existsSync('/usr/bin/script');
 if (!canWatchJobs) console.error('SKIPPED: /proc or /usr/bin/script is missing');
+
+const start = async (line: string, env = {}) => {
+  const running = new SynodCommand([url()]).start([...line.split(' '), '--', ...COUNTS], { env });
+  await running.printed('pid');
+  return running;
+};
+
+describe.skipIf(!canWatchJobs)('the command gets one SIGTERM, and then SIGKILL', () => {
+  const ONCE = expect.stringMatching(/^pid \d+\nTERM\n$/);
+
+  test.each([
+    ['lock NAME --grace 500ms', {}],
+    ['register NAME v --grace 500ms', {}],
+    ['lock NAME --grace 500ms', { TMPDIR: '/nonexistent' }],
+  ])('when synod is killed: %s', async (line, env) => {
+    // Two signals that follow each other closely often arrive as one.
+    for (let round = 0; round < 5; round += 1) {
+      const running = await start(line.replace('NAME', `once-${randomUUID()}`), env);
+      running.signal('SIGKILL');
+      expect((await running.ended).stdout).toEqual(ONCE);
+    }
+  });
+
+  test('when synod is killed during a stop', async () => {
+    const running = await start('lock stopping --grace 500ms');
+    running.signal('SIGTERM');
+    await running.printed('TERM');
+    running.signal('SIGKILL');
+    expect((await running.ended).stdout).toEqual(ONCE);
+  });
+
+  test.each([
+    ['SIGSTOP', 'SIGCONT'],
+    ['SIGTSTP', 'SIGCONT'],
+    ['SIGSTOP', 'SIGKILL'],
+  ] as const)('when synod gets %s, and %s in the grace period', async (first, second) => {
+    const running = await start(`lock ${first}-${second} --ttl 1s --grace 2s`);
+    running.signal(first);
+    await running.printed('TERM').finally(() => running.signal(second));
+    const { stderr, stdout } = await running.ended;
+    expect(stdout).toEqual(ONCE);
+    expect(stderr.includes('in time: this process was paused')).toBe(second === 'SIGCONT');
+  });
+
+  test('when the cluster does not respond, and not while renewals succeed', async () => {
+    const running = await start('lock cut-off --ttl 2s --grace 3s');
+    expect(await synod('lock', 'cut-off', '--wait', '3s', 'true')).not.toMatchObject({ status: 0 });
+    expect(running.hasPrinted('TERM')).toBe(false);
+    cluster().replica(1).child.signal('SIGSTOP');
+    const ended = await running.ended.finally(() => cluster().replica(1).child.signal('SIGCONT'));
+    expect(ended).toMatchObject({ status: 1, stdout: ONCE });
+  });
+});
 
 describe.skipIf(!canWatchJobs)('no worker is left', () => {
   test.each([

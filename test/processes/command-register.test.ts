@@ -5,6 +5,7 @@ import { createServer } from 'node:http';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { connect } from '../../src/client/client.ts';
+import { RELEASE_MS } from '../../src/client/holding.ts';
 import { freePorts } from '../../src/dev/processes/ports.ts';
 import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
 import { layOutCluster, sharedCluster, startCluster } from '../support/cluster.ts';
@@ -92,7 +93,7 @@ describe('with a cluster that serves', () => {
     ['http', 'an error', 'status 503'],
     ['http', 'silence', 'no response within 1 s'],
     ['tcp', 'a closed port', 'ECONNREFUSED'],
-    ['command', 'an error', 'failed with status 1'],
+    ['command', 'an error', 'synod: the check failed with status 1'],
     ['command', 'silence', 'did not end within'],
   ])('the key follows a check by %s through %s', async (kind, fault, reason) => {
     const { file, has, register } = open(cluster());
@@ -125,6 +126,7 @@ describe('with a cluster that serves', () => {
   });
 
   test.each([
+    ['k', 'the value is missing'],
     ['k v --ttl 10ms', 'at least 1s'],
     ['k v --check-http localhost:80', 'is not a URL'],
     ['k v --check-tcp localhost', 'is not a host and a port'],
@@ -161,6 +163,26 @@ test('the program starts without a cluster, and the key outlasts an outage witho
   await cluster.kill();
   running.signal('SIGTERM');
   expect(await running.ended).toMatchObject({ status: 0, stdout: 'started\nstopping\n' });
+}, 90_000);
+
+test('a key whose check has failed in an outage is removed, and does not wait to expire', async () => {
+  const cluster = await startCluster({ replicas: 1 });
+  const { file, register, store } = open(cluster);
+  writeFileSync(file('up'), '');
+  const limits = '--ttl 6s --check-interval 100ms --check-failures 1';
+  const running = register(`sick v ${limits} --check`, 'echo >> checks; test -e up');
+  await running.printed('registered "sick"');
+  const since = (await store.get('sick'))?.revision;
+  await cluster.kill();
+  await running.printed('could not be renewed in time');
+  rmSync(file('up'));
+  await running.printed('is not registered until it passes');
+  const checks = () => readFileSync(file('checks')).length;
+  const outlasting = checks() + (2 * RELEASE_MS) / 100;
+  await eventually(() => checks() > outlasting, 'an outage that outlasts a release');
+  await cluster.start();
+  const { value } = await store.watch({ key: 'sick', since })[Symbol.asyncIterator]().next();
+  expect(value).toMatchObject({ type: 'delete' });
 }, 90_000);
 
 test('a restore brings back one key under an old lease, lacks another, and ends with both', async () => {

@@ -148,7 +148,7 @@ test.for([
   const { change, run, sh } = await open();
   await run('render --to out/');
   sh(`sed -i s/1/mine/ out/a; ${leftover}`);
-  const refused = failure('render did not make "a", which is in its way');
+  const refused = failure('something has replaced the link "a" with a file');
   expect(await run('render --to out/')).toMatchObject(refused);
   await change();
   expect(await run('render --to out/')).toMatchObject(refused);

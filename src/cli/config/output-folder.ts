@@ -101,7 +101,7 @@ export class OutputFolder {
     const root = fs.existsSync(this.#path) ? this.#path : path.join(drafts.work, 'folder');
     if (root !== this.#path) fs.mkdirSync(root, folderMode(OWNER_ONLY));
     const [before, mode] = [this.#current(), this.#newMode()];
-    refuseCollision(root, files);
+    refuseCollision(root, files, before);
     // From here on, the folder's mode says that of new files.
     if (before === undefined) this.#setMode(root, [''], mode);
     const changed = this.#writeDraft(root, files, drafts, mode);
@@ -279,13 +279,17 @@ function linksIn(root: string, tree = treeOf(root)): Set<string> {
   return new Set([...tree.keys()].filter(isOwn));
 }
 
-function refuseCollision(root: string, files: Files): void {
+function refuseCollision(root: string, files: Files, current: string | undefined): void {
   const [shown, folders] = [treeOf(root), foldersOf(files.keys())];
   const links = linksIn(root, shown);
   for (const [name, isFolder] of shown) {
     if (isFolder || links.has(name)) continue;
-    if (folders.has(name) || pathTo(name).some((one) => files.has(one)))
-      throw new Error(`render did not make "${printable(name)}", which is in its way. Move it`);
+    if (!folders.has(name) && !pathTo(name).some((one) => files.has(one))) continue;
+    if (current !== undefined && treeOf(current).get(name) === false) {
+      const replaced = `something has replaced the link "${printable(name)}" with a file`;
+      throw new Error(`${replaced}, as sed -i does. Move or delete that file`);
+    }
+    throw new Error(`render did not make "${printable(name)}", which is in its way. Move it`);
   }
 }
 

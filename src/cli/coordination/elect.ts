@@ -2,8 +2,10 @@
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Elected, SynodError } from '../../client/client.ts';
+import { Cutoff } from '../../client/cutoff.ts';
 import type { Call } from '../command-tree.ts';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
+import { keepElectionKey } from './election-key.ts';
 import {
   fenceOf,
   heldJson,
@@ -50,13 +52,17 @@ async function stand(
   const { program, session } = call;
   const { out } = session;
   const { graceMs } = termsOf(call.options);
+  const { value = hostname() } = call.options;
   for (;;) {
-    const held = await win(call);
+    const held = await win(call, value);
+    const term = new Cutoff(held.signal);
+    const kept = keepElectionKey(session, held, value, term.signal);
     const environment = { ...session.environment, SYNOD_FENCE: fenceOf(held) };
     const { endedBy, status } = await serve(
       { words: program, environment, lock: held, graceMs, isService: true },
       held,
-    );
+    ).finally(() => term.end());
+    await kept;
     if (!isLost(held)) {
       // Hint for etcdctl users: `etcdctl elect` takes a value where we expect a command.
       if (status === NOT_FOUND && program.length === 1)
@@ -70,9 +76,11 @@ async function stand(
 }
 
 /** Campaigns until elected. Once the cluster has been reached, retries through any outage. */
-async function win({ args, options, session }: Call<ElectOptions>): Promise<Elected> {
+async function win(
+  { args, options, session }: Call<ElectOptions>,
+  value: string,
+): Promise<Elected> {
   const [name = ''] = args;
-  const { value = hostname() } = options;
   const terms = termsOf(options);
   for (;;) {
     try {

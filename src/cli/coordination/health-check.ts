@@ -34,7 +34,7 @@ export function checkOf(
   if (checkHttp !== undefined) return limited(httpCheck(checkHttp), timeoutMs);
   if (checkTcp !== undefined) return limited(tcpCheck(checkTcp), timeoutMs);
   if (command === undefined) return undefined;
-  return (signal) => runCommand({ what: 'the check', command, environment, timeoutMs, signal });
+  return (signal) => runCommand({ what: 'check', command, environment, timeoutMs, signal });
 }
 
 /** Also closes the check's connection when it is over. */

@@ -1,7 +1,8 @@
 /** Keeps the key of `synod register` through any failure, and says what is wrong, once for each cause. */
-import { NotAllowed, type Registration, SynodError } from '../../client/client.ts';
+import { NotAllowed, SynodError } from '../../client/client.ts';
 import { pause } from '../../client/cutoff.ts';
 import { RELEASE_MS } from '../../client/holding.ts';
+import { Registration } from '../../client/registration.ts';
 import type { OwnRule } from '../../client/routes/auth.ts';
 import { shellCommand } from '../../client/shell-words.ts';
 import { mayUseLeases, mayWriteKey } from '../../kv/access/rules.ts';
@@ -13,7 +14,7 @@ import { messageOf } from '../../runtime/errors.ts';
 import { keyAndLeaseRules } from '../keys/undo/prefix-rights.ts';
 import { failureOf, type Session } from '../session.ts';
 
-export interface Entry {
+interface Entry {
   readonly key: string;
   readonly value: string;
   readonly ttlMs: number;
@@ -23,46 +24,63 @@ const AGAIN_MS = 250;
 /** A refused attempt may have cost a lease, which is two writes. */
 const REFUSED_MS = 3_000;
 
-/** Keeps the key until `signal` aborts. Resolves to whether it was there then, and is removed. */
-export async function keepKey(
-  session: Session,
-  { key, ttlMs, value }: Entry,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const name = `"${printable(key)}"`;
-  let registration: Registration | undefined;
-  let said: string | undefined;
-  const say = (cause: string, text: string): void => {
-    if (cause !== said && !signal.aborted) session.out.note(text);
-    said = cause;
-  };
-  while (!signal.aborted) {
-    let error: unknown;
-    try {
-      // Wait for another owner only once the user has been told of it.
-      const waitMs = said === 'key_taken' ? Infinity : 0;
-      const options = { ttlMs, waitMs, takeOver: true, signal };
-      registration ??= await session.client.register(key, value, options);
-      error = registration.error;
-    } catch (thrown) {
-      error = thrown;
-    }
-    if (error === undefined) say('', `registered ${name}`);
-    else if (causeOf(error) !== said) {
-      const { hints, message } = await explained(session, key, error, signal);
-      const first = `synod: cannot keep ${name} registered: ${printable(message)}; trying again`;
-      say(causeOf(error), [first, ...hints].join('\n  '));
-    }
-    const isRefused = registration === undefined && said !== 'outage' && said !== 'key_taken';
-    await pause(isRefused ? REFUSED_MS : AGAIN_MS, signal);
+export class KeptKey {
+  readonly key: string;
+  readonly #session: Session;
+  readonly #entry: Entry;
+  /** The last registration. Its key is still there if it was released during an outage. */
+  #last: Registration | undefined;
+
+  constructor(session: Session, entry: Entry) {
+    this.key = entry.key;
+    this.#session = session;
+    this.#entry = entry;
   }
-  const wasThere = registration?.isRegistered === true;
-  const givenUpAtMs = performance.now() + RELEASE_MS - 1;
-  await registration?.release();
-  return wasThere && performance.now() < givenUpAtMs;
+
+  /** After `keep`, waits out an outage to remove the key, unless `signal` aborts first. */
+  async remove(signal: AbortSignal): Promise<void> {
+    if (this.#last !== undefined) await Registration.removeLeftKey(this.#last, signal);
+  }
+
+  /** Keeps the key until `signal` aborts. Resolves to whether it was there then, and is removed. */
+  async keep(signal: AbortSignal): Promise<boolean> {
+    const [session, { key, ttlMs, value }] = [this.#session, this.#entry];
+    const name = `"${printable(key)}"`;
+    let registration: Registration | undefined;
+    let said: string | undefined;
+    const say = (cause: string, text: string): void => {
+      if (cause !== said && !signal.aborted) session.out.note(text);
+      said = cause;
+    };
+    while (!signal.aborted) {
+      let error: unknown;
+      try {
+        // Wait for another owner only once the user has been told of it.
+        const waitMs = said === 'key_taken' ? Infinity : 0;
+        const options = { ttlMs, waitMs, takeOver: true, signal };
+        registration ??= await session.client.register(key, value, options);
+        this.#last = registration;
+        error = registration.error;
+      } catch (thrown) {
+        error = thrown;
+      }
+      if (error === undefined) say('', `registered ${name}`);
+      else if (causeOf(error) !== said) {
+        const { hints, message } = await explained(session, key, error, signal);
+        const first = `synod: cannot keep ${name} registered: ${printable(message)}; trying again`;
+        say(causeOf(error), [first, ...hints].join('\n  '));
+      }
+      const isRefused = registration === undefined && said !== 'outage' && said !== 'key_taken';
+      await pause(isRefused ? REFUSED_MS : AGAIN_MS, signal);
+    }
+    const wasThere = registration?.isRegistered === true;
+    const givenUpAtMs = performance.now() + RELEASE_MS - 1;
+    await registration?.release();
+    return wasThere && performance.now() < givenUpAtMs;
+  }
 }
 
-function causeOf(error: unknown): string {
+export function causeOf(error: unknown): string {
   if (!(error instanceof SynodError)) return messageOf(error);
   // The words for an outage differ from try to try.
   const isOutage = error.retryable || error.outcome === 'unknown';

@@ -18,6 +18,7 @@ export interface LockOptions {
 /** How a lock names this process as its holder. */
 export const PROCESS = `${hostname()} pid ${process.pid}`;
 
+const SHORTEST_TTL_MS = 1_000;
 const SHORTEST_GRACE_MS = 100;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
@@ -56,8 +57,14 @@ export async function lock({
   return status;
 }
 
+export function ttlOf(text: string): number {
+  const ttlMs = parseDuration('--ttl', text);
+  if (ttlMs >= SHORTEST_TTL_MS) return ttlMs;
+  throw new UsageError(`--ttl: "${text}" is too short to be renewed; give at least 1s`);
+}
+
 export function termsOf({ grace, ttl }: LockOptions): { ttlMs: number; graceMs: number } {
-  const ttlMs = parseDuration('--ttl', ttl);
+  const ttlMs = ttlOf(ttl);
   if (grace === undefined) return { ttlMs, graceMs: defaultGraceMs(ttlMs) };
   const graceMs = parseDuration('--grace', grace);
   if (graceMs >= SHORTEST_GRACE_MS) return { ttlMs, graceMs };

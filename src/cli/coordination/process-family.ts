@@ -73,6 +73,7 @@ export class ProcessFamily {
   }
 
   signal(signal: NodeJS.Signals, to: Target): void {
+    if (signal === 'SIGTERM' && this.watchdog?.claimStop() === false) return;
     if (typeof to === 'number') return send(to, signal);
     // List descendants before signalling: once a parent exits, the link to its children is lost.
     const members = this.#find();

@@ -10,8 +10,8 @@ import { flagOf } from '../option-pairs.ts';
 import type { Session } from '../session.ts';
 import { type Check, checkOf, type CheckOptions } from './health-check.ts';
 import { afterCheck, type HealthLimits, isAlarming, pauseMs, UNCHECKED } from './health-rules.ts';
-import { type Entry, keepKey } from './kept-key.ts';
-import { untilSignal } from './lock.ts';
+import { KeptKey } from './kept-key.ts';
+import { ttlOf, untilSignal } from './lock.ts';
 import { withPrograms } from './run-program.ts';
 
 export interface RegisterOptions extends CheckOptions {
@@ -26,7 +26,6 @@ export interface RegisterOptions extends CheckOptions {
 /** Resolves after `signal` has aborted, to whether that has removed the key. */
 type Keep = (signal: AbortSignal) => Promise<boolean>;
 
-const SHORTEST_TTL_MS = 1_000;
 const LONGEST_MS = 86_400_000;
 
 export async function register(call: Call<RegisterOptions>): Promise<number> {
@@ -62,13 +61,16 @@ export async function register(call: Call<RegisterOptions>): Promise<number> {
   return status;
 }
 
-function keepOf({ args: [key = '', value = ''], options, session }: Call<RegisterOptions>): Keep {
+function keepOf({ args, isAfterDashes, options, session }: Call<RegisterOptions>): Keep {
+  const [key = '', value = ''] = args;
+  // Only a leading dash is a reason to put them after `--`. Any other word there is the command.
+  if (isAfterDashes === true && !args.some((word) => word.startsWith('-')))
+    throw new UsageError('the value is missing: give KEY and VALUE before --');
   if (!isKey(keyFromText(key) ?? ''))
     throw new UsageError(`the key must have from 1 to ${MAX_KEY_BYTES} bytes`);
   if (value === '') throw new UsageError("the value is empty: give the service's address");
-  const entry: Entry = { key, value, ttlMs: timeOf('--ttl', options.ttl) };
-  if (entry.ttlMs < SHORTEST_TTL_MS)
-    throw new UsageError(`--ttl: "${options.ttl}" is too short to be renewed; give at least 1s`);
+  const ttlMs = timeOf('--ttl', options.ttl, (_, text) => ttlOf(text));
+  const entry = new KeptKey(session, { key, value, ttlMs });
   const { checkFailures = '3', checkInterval = '2s', checkTimeout = '2s' } = options;
   const check = checkOf(options, timeOf('--check-timeout', checkTimeout), session.environment);
   if (check !== undefined) {
@@ -80,7 +82,7 @@ function keepOf({ args: [key = '', value = ''], options, session }: Call<Registe
   }
   const tuning = ['checkFailures', 'checkInterval', 'checkTimeout'] as const;
   const given = tuning.find((name) => options[name] !== undefined);
-  if (given === undefined) return (signal) => keepKey(session, entry, signal);
+  if (given === undefined) return (signal) => entry.keep(signal);
   throw new UsageError(`${flagOf(given)} needs --check-http, --check-tcp or --check`);
 }
 
@@ -92,30 +94,28 @@ function timeOf(option: string, text: string, parse = parseDuration): number {
 
 async function keepWhileUp(
   session: Session,
-  entry: Entry,
+  entry: KeptKey,
   { check, limits }: { readonly check: Check; readonly limits: HealthLimits },
   signal: AbortSignal,
 ): Promise<boolean> {
   let health = UNCHECKED;
-  let up: Cutoff | undefined;
+  let phase: Cutoff | undefined;
   let kept = Promise.resolve(false);
   while (!signal.aborted) {
     const failure = await check(signal).then(() => undefined, messageOf);
     if (signal.aborted) break;
-    const wasAlarming = isAlarming(health, limits);
+    const [wasUp, wasAlarming] = [health.isUp, isAlarming(health, limits)];
     health = afterCheck(health, failure === undefined, limits);
     if (failure !== undefined && isAlarming(health, limits) && !wasAlarming) {
       const text = `${failure}; "${entry.key}" is not registered until it passes`;
       session.out.note(`synod: ${printable(text)}`);
     }
-    if (health.isUp && up === undefined) {
-      const next = (up = new Cutoff(signal)).signal;
-      kept = kept.then(() => keepKey(session, entry, next));
-    } else if (!health.isUp) {
-      up?.end();
-      up = undefined;
+    if (health.isUp !== wasUp) {
+      phase?.end();
+      const [{ isUp }, until] = [health, (phase = new Cutoff(signal)).signal];
+      kept = kept.then(() => (isUp ? entry.keep(until) : entry.remove(until).then(() => false)));
     }
     await pause(pauseMs(health, limits), signal);
   }
-  return (await kept) && health.isUp;
+  return kept;
 }

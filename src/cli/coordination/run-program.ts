@@ -2,7 +2,8 @@
  * Runs the user's program for `lock`, `elect`, `watch`, `exec` and `register`: passes signals, exits
  * and time to the supervisor, and carries out what it decides.
  */
-import type { Lock } from '../../client/client.ts';
+import { Lock } from '../../client/lease.ts';
+import { CERTAIN } from '../../client/renewal.ts';
 import { shellCommand } from '../../client/shell-words.ts';
 import { endBy, statusOf } from '../../process/first-process.ts';
 import type { Output } from '../output.ts';
@@ -25,7 +26,7 @@ export interface Program {
   /** The time from SIGTERM to SIGKILL. */
   readonly graceMs: number;
   /** The program is stopped if this lock is lost, and is gone before its lease can end. */
-  readonly lock?: Pick<Lock, 'signal' | 'expiresInMs'>;
+  readonly lock?: Lock;
   readonly isService?: boolean;
   /** Runs when `synod` is told to stop. The program gets its signal afterwards. */
   readonly beforeStop?: () => Promise<void>;
@@ -38,6 +39,8 @@ export interface Program {
 
 const SIGNALS: readonly NodeJS.Signals[] = [...ENDING, 'SIGUSR1', 'SIGUSR2', 'SIGWINCH'];
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
+/** A `synod` that runs is to stop the program before the watchdog, which signals all processes at once. */
+const HEAD_START_MS = 250;
 export const NOT_FOUND = 127;
 const NOT_EXECUTABLE = 126;
 
@@ -91,12 +94,11 @@ class Run {
   }
 
   async toItsEnd(): Promise<Ran> {
-    const { changes, environment, graceMs, lock } = this.#program;
+    const { changes, environment, lock } = this.#program;
     const lose = (): void => this.#step({ type: 'lost', withinMs: lock?.expiresInMs ?? 0 });
     // Install the Ctrl-Z handler first, so the program never runs without it.
     if (!ProcessFamily.isForeground) process.on('SIGTSTP', this.#suspend);
-    // The watchdog learns of a renewal well before the lease that it knows can end.
-    const limiting = lock && setInterval(this.#limit, Math.min(graceMs / 3, LONGEST_TIMER_MS));
+    if (lock !== undefined) Lock.onRenewal(lock, this.#limit);
     lock?.signal.addEventListener('abort', lose);
     try {
       return await new Promise<Ran>((resolve, reject) => {
@@ -108,7 +110,7 @@ class Run {
       });
     } finally {
       this.#settle = undefined;
-      clearInterval(limiting);
+      if (lock !== undefined) Lock.onRenewal(lock, undefined);
       clearTimeout(this.#timer);
       this.#family?.watchdog?.dismiss();
       lock?.signal.removeEventListener('abort', lose);
@@ -179,8 +181,11 @@ class Run {
   };
 
   readonly #limit = (): void => {
-    const { lock } = this.#program;
-    if (lock !== undefined) this.#family?.watchdog?.killAfter(lock.expiresInMs);
+    const { graceMs, lock } = this.#program;
+    if (lock === undefined) return;
+    const { expiresInMs } = lock;
+    const lostInMs = expiresInMs - graceMs * CERTAIN;
+    this.#family?.watchdog?.limit(lostInMs + Math.min(graceMs / 4, HEAD_START_MS), expiresInMs);
   };
 
   /** On Ctrl-Z, suspends the child program too, since a suspended `synod` cannot renew its lock. */
