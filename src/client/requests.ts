@@ -33,6 +33,8 @@ export interface Request extends CallOptions {
   readonly body?: string | Uint8Array | undefined;
   /** Whether the request is idempotent, and so safe to retry. */
   readonly isRetryable: boolean;
+  /** Marks a POST that only reads. */
+  readonly isRead?: boolean | undefined;
   /** The idempotency key. `true` generates one per call, shared by all of its attempts. */
   readonly idempotencyKey?: string | boolean | undefined;
   /** Set if an earlier call may have taken effect, as when the caller reuses an idempotency key. */
@@ -425,8 +427,8 @@ async function readWhole(
   return new BufferedResponse(response, body, sentAtMs);
 }
 
-export function isWriting({ method }: Pick<Request, 'method'>): boolean {
-  return method !== 'GET' && method !== 'HEAD';
+export function isWriting({ isRead, method }: Pick<Request, 'isRead' | 'method'>): boolean {
+  return isRead !== true && method !== 'GET' && method !== 'HEAD';
 }
 
 export function queryText(query: Query = {}): string {

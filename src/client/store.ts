@@ -24,6 +24,7 @@ import {
   itemOrUndefined,
   keyedOf,
 } from './item.ts';
+import { getMany } from './get-many.ts';
 import { isObject, type JsonObject, numberIn, objectOf } from './json.ts';
 import { JsonStore } from './json-store.ts';
 import { KeySpace } from './key-space.ts';
@@ -37,7 +38,7 @@ import {
   Lock,
   type LockOptions,
 } from './lease.ts';
-import { despiteCompaction, type LimitedSelection, Listing, type Range } from './listing.ts';
+import { type LimitedSelection, Listing, type Range } from './listing.ts';
 import { MIRROR, Mirror, type MirrorOptions } from './mirror.ts';
 import type { Key, Keyed } from './names.ts';
 import { observe } from './observer.ts';
@@ -92,8 +93,6 @@ const KEYS = kind(
   'an array of strings or Uint8Arrays',
   (keys) => Array.isArray(keys) && keys.every(KEY.accepts),
 );
-/** Maximum concurrent reads in `getMany`. Concurrent reads can share one quorum round trip. */
-const READS_AT_ONCE = 32;
 
 export class Store {
   readonly #requests: Requests;
@@ -155,24 +154,7 @@ export class Store {
   ): Promise<(Item | undefined)[]> {
     check('getMany: the first argument', keys, KEYS);
     checkOptions('getMany', options, READ_AT);
-    return despiteCompaction(
-      () => this.#getMany(keys, options),
-      () => options.revision !== undefined,
-    );
-  }
-
-  async #getMany(keys: readonly Key[], options: RevisionOptions): Promise<(Item | undefined)[]> {
-    const [first] = keys;
-    if (first === undefined) return [];
-    const request = { ...KV.value(this.#space.key(first), options), expectedStatus: 404 };
-    const { revision = (await this.#requests.ask(request)).revision } = options;
-    const at = { ...options, revision, minRevision: revision };
-    const items: (Item | undefined)[] = [];
-    for (let from = 0; from < keys.length; from += READS_AT_ONCE) {
-      const some = keys.slice(from, from + READS_AT_ONCE);
-      items.push(...(await Promise.all(some.map((key) => this.get(key, at)))));
-    }
-    return items;
+    return getMany(this.#requests, this.#space, keys, options, (key, at) => this.get(key, at));
   }
 
   /**

@@ -72,9 +72,30 @@ test('getMany reads one revision, even while the keys change', async () => {
       return fetch(target, init);
     },
   });
-  const items = await racing.getMany(keys);
+  const items = await racing.getMany(keys, { consistency: 'linearizable' });
   expect(items.map((item) => item?.text)).toEqual([...Array.from({ length: 39 }), 'old']);
   expect(await store.getMany([])).toEqual([]);
+});
+
+test('getMany takes one request, unless the values exceed the limit of a transaction', async () => {
+  const { store, url } = await startStore();
+  const binary = Uint8Array.of(0xff, 0);
+  await store.namespace('app/').put(binary, binary, { ttlMs: 60_000 });
+  let requests = 0;
+  const app = connect(url, {
+    fetch(target, init) {
+      requests += 1;
+      return fetch(target, init);
+    },
+  }).namespace('app/');
+  expect(await app.getMany(['absent', binary])).toMatchObject([
+    undefined,
+    { keyBytes: binary, bytes: binary, version: 1, ttlMs: expect.any(Number) },
+  ]);
+  expect(requests).toBe(1);
+  await app.put('large', 'x'.repeat(1_000_000));
+  const items = await app.getMany(Array.from({ length: 5 }, () => 'large'));
+  expect(items.map((item) => item?.text.length)).toEqual(Array(5).fill(1_000_000));
 });
 
 test('`getJson` parses a value, `ifAbsent` only creates, and `limit` cuts a list short', async () => {

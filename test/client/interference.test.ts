@@ -38,7 +38,7 @@ test.each(['GET', 'PUT', 'DELETE'])(
 
 test.each<[string, (store: Client) => Promise<readonly unknown[]>]>([
   ['mirror', async (store) => (await store.mirror('')).values()],
-  ['getMany', (store) => store.getMany(['a', 'b'])],
+  ['getMany', (store) => store.getMany(['a', 'b'], { consistency: 'linearizable' })],
   ['toArray', (store) => store.list().toArray()],
 ])('`%s` starts over if a compaction comes between its requests', async (_, read) => {
   const { store, url } = await startStore();

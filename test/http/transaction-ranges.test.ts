@@ -18,6 +18,16 @@ afterEach(() => http.server.close());
 
 const put = (key: string, value = '') => ({ op: 'put', key, value });
 
+test('only gets take no slot of the log, and have the results that they would have there', async () => {
+  const then = ['a', 'absent', 'b/1'].map((key) => ({ op: 'get', key }));
+  const { length } = await api.commands();
+  const read = await api.transact({ then });
+  expect(read.results).toMatchObject([{ value: 'x' }, null, { value: 'zz', version: 2 }]);
+  expect(await api.commands()).toHaveLength(length);
+  expect(await new JsonCalls(http, { 'Idempotency-Key': 'k' }).transact({ then })).toEqual(read);
+  expect(await api.commands()).toHaveLength(length + 1);
+});
+
 test('guards judge create revisions, leases, and every key of a range', async () => {
   const holding = [
     { key: 'b/1', createRevision: 3 },

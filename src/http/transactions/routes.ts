@@ -12,10 +12,11 @@ import type { TtlOf } from '../leases/time-left.ts';
 import { redirectsToLeader, withPreferredType } from '../request/prefer-header.ts';
 import { parseQuery, WRITE_PARAMETERS } from '../request/query.ts';
 import { countPartsIn, parseNote, parseTransaction } from './transaction-body.ts';
+import { readOrWrite } from './plain-reads.ts';
 import { checkTransaction } from './transaction-shape.ts';
 import { parseWriteOptions } from '../request/write.ts';
 import { transactionResponseSchema, transactionSchema } from './schemas.ts';
-import { respondInPieces, writeWhenRoom } from '../response/backpressure.ts';
+import { respondInPieces } from '../response/backpressure.ts';
 import { itemTexts, jsonListed, jsonPrevField } from '../keys/item-json.ts';
 import { type Texts, withCommas } from '../response/json-pieces.ts';
 import {
@@ -96,7 +97,7 @@ function serveTransaction(exchange: HttpExchange): void {
   };
   const submit = ({ note, transaction }: Parsed, body: Uint8Array): void => {
     const operation = withPreferredType(exchange, transaction);
-    writeWhenRoom(exchange, operation, { ...writeOptions, body, note }, (answer) => {
+    readOrWrite(exchange, operation, { ...writeOptions, body, note }, (answer) => {
       if (answer.type !== 'transaction') {
         throw new Error(`unexpected answer: ${answer.type}`);
       }

@@ -293,7 +293,7 @@ class Actions {
 
   /** Adds an entry's size to the transaction's result size. Returns false if over the limit. */
   #addToResults(key: Key, item: Item | undefined): boolean {
-    this.#resultBytes += key.length + bytesOf(item);
+    this.#resultBytes += resultBytesOf(key, item);
     const actual = this.#resultBytes;
     const max = MAX_RESULT_BYTES;
     if (actual > max) this.#refuse({ type: 'resultTooLarge', max, actual });
@@ -309,8 +309,8 @@ function deletedResult(deleted: number, prev: readonly ListedItem[] | undefined)
   return prev === undefined ? { type: 'deleted', deleted } : { type: 'deleted', deleted, prev };
 }
 
-/** The bytes that one entry counts toward `MAX_RESULT_BYTES`, excluding its key's length. */
-function bytesOf(item: Item | undefined): number {
-  if (item === undefined) return RESULT_KEY_BYTES;
-  return valueLength(item) + item.contentType.length + RESULT_ITEM_BYTES;
+/** The bytes that one entry counts toward `MAX_RESULT_BYTES`. */
+export function resultBytesOf(key: Key, item: Item | undefined): number {
+  if (item === undefined) return key.length + RESULT_KEY_BYTES;
+  return key.length + valueLength(item) + item.contentType.length + RESULT_ITEM_BYTES;
 }

@@ -240,6 +240,21 @@ test.each([
   expect([replica.transfers, replica.membershipRequests]).toEqual([[], []]);
 });
 
+test('a transaction of gets tells nothing to a token that is revoked while it waits', async () => {
+  const { replica } = http;
+  await turnOn(replica);
+  const read = replica.read.bind(replica);
+  const grants = holdReads(replica);
+  const headers = { ...bearer('mine'), 'Content-Type': 'application/json' };
+  const body = '{"then":[{"op":"get","key":"k1"}]}';
+  const response = call(http.port, 'POST', '/v1/txn', { headers, body });
+  await until(() => grants.length > 0);
+  await revoke(replica, 'mine');
+  replica.read = read;
+  for (const grant of grants) grant();
+  expect((await response).status).toBe(403);
+});
+
 test('a renewed token keeps its name and rules, but the old text ends', async () => {
   const { replica } = http;
   await turnOn(replica);
