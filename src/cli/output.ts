@@ -32,6 +32,7 @@ export class Output {
   readonly #data: Sink;
   readonly #notes: Sink;
   readonly #isColoured: boolean;
+  #heldLines: string | undefined;
 
   /** A non-empty `NO_COLOR` in `environment` turns colours off. */
   constructor(data: Sink, notes: Sink, environment: Readonly<Record<string, string | undefined>>) {
@@ -66,7 +67,22 @@ export class Output {
   }
 
   line(text: string): void {
-    this.#data.write(`${this.isTerminal ? onTerminal(text) : text}\n`);
+    const line = `${this.isTerminal ? onTerminal(text) : text}\n`;
+    if (this.#heldLines === undefined) this.#data.write(line);
+    else this.#heldLines += line;
+  }
+
+  /** Joins the next lines into one write, until `flush` or the end of this event loop turn. */
+  hold(): void {
+    if (this.#heldLines !== undefined) return;
+    this.#heldLines = '';
+    setImmediate(() => this.flush());
+  }
+
+  flush(): void {
+    const lines = this.#heldLines ?? '';
+    this.#heldLines = undefined;
+    if (lines !== '') this.#data.write(lines);
   }
 
   /** Escapes a name or value so that it cannot start a new line or column. */
@@ -114,7 +130,9 @@ export class Output {
   ): void {
     const [first = '', ...others] = this.#lines([head, ...rows]);
     if (hasHead) this.#data.write(`${this.#paint('bold', first)}\n`);
+    this.hold();
     for (const line of others) this.line(line);
+    this.flush();
   }
 
   #joined(fields: readonly string[]): string {

@@ -154,10 +154,10 @@ export class MirrorFeed {
   }
 
   async *#stepsIn(response: StreamedResponse): AsyncGenerator<Step, void> {
-    const opened = Number(response.headers.get('synod-revision'));
+    const opened = Number(response.header('synod-revision'));
     this.#goal = { revision: opened, atMs: performance.now() };
     const sentAtMs = senderClock();
-    this.#needsSnapshot = this.#readable.hasChanged(response.headers.get(READABLE));
+    this.#needsSnapshot = this.#readable.hasChanged(response.header(READABLE));
     if (this.#needsSnapshot) return;
     let events: WatchEvent[] = [];
     for await (const sent of serverEventsIn(response, SILENCE_MS)) {

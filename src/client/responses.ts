@@ -4,26 +4,12 @@ import type { Cutoff } from './cutoff.ts';
 import { wrongResponse } from './json.ts';
 import { headersOf, type PlainResponse } from './transport.ts';
 
-export class BufferedResponse {
-  readonly status: number;
-  readonly body: Uint8Array;
-  /** Send time of the attempt that got this response, from `performance.now()`. */
-  readonly sentAtMs: number;
-  /** Whether the runtime may have sent the request twice in this attempt. */
-  readonly mayBeResent: boolean;
+class ResponseHead {
   readonly #fields: PlainResponse['headers'];
   #headers: Headers | undefined;
 
-  constructor(
-    { headers, mayBeResent = false, status }: PlainResponse,
-    body: Uint8Array,
-    sentAtMs: number,
-  ) {
-    this.status = status;
-    this.#fields = headers;
-    this.body = body;
-    this.sentAtMs = sentAtMs;
-    this.mayBeResent = mayBeResent;
+  constructor(fields: PlainResponse['headers']) {
+    this.#fields = fields;
   }
 
   get headers(): Headers {
@@ -41,6 +27,27 @@ export class BufferedResponse {
    */
   header(name: string): string | null {
     return this.#fields.get(name);
+  }
+}
+
+export class BufferedResponse extends ResponseHead {
+  readonly status: number;
+  readonly body: Uint8Array;
+  /** Send time of the attempt that got this response, from `performance.now()`. */
+  readonly sentAtMs: number;
+  /** Whether the runtime may have sent the request twice in this attempt. */
+  readonly mayBeResent: boolean;
+
+  constructor(
+    { headers, mayBeResent = false, status }: PlainResponse,
+    body: Uint8Array,
+    sentAtMs: number,
+  ) {
+    super(headers);
+    this.status = status;
+    this.body = body;
+    this.sentAtMs = sentAtMs;
+    this.mayBeResent = mayBeResent;
   }
 
   get text(): string {
@@ -66,15 +73,14 @@ export class BufferedResponse {
 }
 
 /** A streamed response. It closes when the body ends or the caller stops iterating. */
-export class StreamedResponse implements AsyncIterable<Uint8Array> {
+export class StreamedResponse extends ResponseHead implements AsyncIterable<Uint8Array> {
   readonly endpoint: string;
-  readonly headers: Headers;
   readonly #body: ReadableStream<Uint8Array> | null;
   readonly #cutoff: Cutoff;
 
   constructor(endpoint: string, { body, headers }: PlainResponse, cutoff: Cutoff) {
+    super(headers);
     this.endpoint = endpoint;
-    this.headers = headersOf({ headers });
     this.#body = body;
     this.#cutoff = cutoff;
   }

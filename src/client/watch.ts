@@ -294,7 +294,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
       const response = await this.#open();
       if (response === undefined) return;
       try {
-        const readable = response.headers.get(READABLE);
+        const readable = response.header(READABLE);
         for await (const sent of serverEventsIn(response)) {
           // Throwing from inside the loop closes the stream.
           this.#expectSamePart(readable);

@@ -41,6 +41,8 @@ interface Change {
 /** Maximum size of `SYNOD_VALUE`: Linux limits an environment variable to 128 KiB, with its name. */
 const MAX_VALUE_BYTES = 131_000;
 const GRACE_MS = 5_000;
+/** Text without this character came from UTF-8, so its bytes need no check. */
+const REPLACEMENT = '\uFFFD';
 
 export async function watch(call: Call<WatchOptions>): Promise<number> {
   const { options, program, session } = call;
@@ -48,9 +50,15 @@ export async function watch(call: Call<WatchOptions>): Promise<number> {
   const changes = firstOf(changesOf(call), count);
   if (program.length > 0) return runForEach(call, changes);
   if (options.stdin === true) throw new UsageError('--stdin has no effect without a COMMAND');
-  for await (const change of changes) {
-    if (session.isJson) session.out.json(change.json);
-    else session.out.fields(...fieldsOf(change, session.out));
+  const { isJson, out } = session;
+  try {
+    for await (const change of changes) {
+      out.hold();
+      if (isJson) out.json(change.json);
+      else out.fields(...fieldsOf(change, out));
+    }
+  } finally {
+    out.flush();
   }
   return EXIT.done;
 }
@@ -112,13 +120,13 @@ function changeOf(event: WatchEvent): Change {
 }
 
 function itemJson(event: string, item: Item): JsonObject {
-  const { bytes, contentType, createRevision, lease, revision, ttlMs, version } = item;
-  const encoding = isUtf8(bytes) ? 'utf8' : 'base64';
+  const { contentType, createRevision, lease, revision, text, ttlMs, version } = item;
+  const isText = !text.includes(REPLACEMENT) || isUtf8(item.bytes);
   return {
     event,
     ...keyJson(item),
-    value: Buffer.from(bytes).toString(encoding),
-    encoding,
+    value: isText ? text : Buffer.from(item.bytes).toString('base64'),
+    encoding: isText ? 'utf8' : 'base64',
     contentType,
     createRevision,
     revision,
@@ -128,8 +136,10 @@ function itemJson(event: string, item: Item): JsonObject {
   };
 }
 
-function keyJson({ key, keyBytes }: Pick<Item, 'key' | 'keyBytes'>): JsonObject {
-  return isUtf8(keyBytes) ? { key } : { key64: Buffer.from(keyBytes).toString('base64url') };
+function keyJson(keyed: Pick<Item, 'key' | 'keyBytes'>): JsonObject {
+  const { key } = keyed;
+  if (!key.includes(REPLACEMENT) || isUtf8(keyed.keyBytes)) return { key };
+  return { key64: Buffer.from(keyed.keyBytes).toString('base64url') };
 }
 
 function fieldsOf({ json, revision, type }: Change, out: Output): readonly string[] {
