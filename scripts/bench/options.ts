@@ -175,7 +175,11 @@ function benchCommand(): StrictCommand {
       USUAL_MEASURES,
     )
     .option('--quick', '2 rounds of 2 s, 10,000 keys, 3 failovers of each kind, a warm-up of 500')
-    .option('--warm-up <N>', 'writes and gets before a cluster is measured (default: 15000)', count)
+    .option(
+      '--warm-up <N>',
+      'writes and gets before a cluster is measured (default: 15000; 5000 for only width)',
+      count,
+    )
     .option(
       '--rounds <N>',
       'rounds in which the systems take turns (default: 5; 3 for only calm or width)',
@@ -327,6 +331,7 @@ function usualFor(measures: readonly Measure[]): Record<Scaled, number> {
   const sizes = { keys: 100_000, warmUp: 15_000 };
   if (measures.every((one) => one === 'calm'))
     return { rounds: 3, seconds: 120, ...sizes, failovers: 20 };
-  const rounds = measures.every((one) => one === 'width') ? 3 : 5;
-  return { rounds, seconds: 8, ...sizes, failovers: 10 };
+  if (measures.every((one) => one === 'width'))
+    return { rounds: 3, seconds: 8, ...sizes, warmUp: 5_000, failovers: 10 };
+  return { rounds: 5, seconds: 8, ...sizes, failovers: 10 };
 }

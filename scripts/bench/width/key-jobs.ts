@@ -388,7 +388,7 @@ const CONFIGURATION: readonly Job[] = [
 /** Each call writes new keys, so this job comes last. */
 export const IMPORT: Job = {
   what: 'import # keys',
-  sizes: [10, 100_000],
+  sizes: [10, 50_000],
   before: (b, n) => {
     b.renew();
     const line = (one: number): string => {

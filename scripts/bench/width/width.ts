@@ -41,8 +41,10 @@ const REPLICAS = 3;
 /** `--keys` scales the sizes from `SCALED_FROM` on, as its share of `FULL_KEYS`. */
 const FULL_KEYS = 100_000;
 const SCALED_FROM = 2_000;
-/** A sample repeats its call for this share of `--seconds`: 100 ms by default. */
-const SAMPLE_SHARE = 1 / 80;
+/** A sample repeats its call for this share of `--seconds`: 80 ms by default. */
+const SAMPLE_SHARE = 1 / 100;
+/** A job begins no further round after this share of `--seconds`. */
+const JOB_SHARE = 1 / 4;
 const NODE_START: Way = {
   name: "Node's start",
   system: 'synod',
@@ -142,7 +144,8 @@ async function measureCase(
     if (n >= SCALED_FROM) await comeToRest(bed.system);
   }
   const costs = new Map(ways.map((way) => [way, new Array<Cost>()]));
-  for (let round = 0; round < rounds; round += 1) {
+  const endMs = performance.now() + 1_000 * seconds * JOB_SHARE;
+  for (let round = 0; round < rounds && performance.now() < endMs; round += 1) {
     for (const way of round % 2 === 0 ? ways : ways.toReversed()) {
       const bed = used.find(({ system }) => system.name === way.system) ?? missing('its cluster');
       const steps = way === NODE_START ? {} : job;
