@@ -6,6 +6,9 @@ import { isObject, type JsonObject, listIn, numberIn, objectOf, textIn } from '.
 import { type Key, Keyed, keyField } from './names.ts';
 import type { BufferedResponse } from './responses.ts';
 
+/** A longer value may be binary, so it becomes text only on demand. */
+const DECODED_BYTES = 16 * 1024;
+
 export class Item extends Keyed {
   /** The value as text. If it is not UTF-8, use `bytes`. */
   readonly text: string;
@@ -25,7 +28,13 @@ export class Item extends Keyed {
   constructor(json: JsonObject, bytes = decoded(json)) {
     super(json);
     this.#bytes = bytes;
-    this.text = bytes === undefined ? textIn(json, 'value') : textOf(bytes);
+    if (bytes === undefined) this.text = textIn(json, 'value');
+    else if (json['encoding'] !== 'base64' && bytes.length <= DECODED_BYTES)
+      this.text = textOf(bytes);
+    else {
+      this.text = '';
+      Object.defineProperty(this, 'text', textOnDemand(bytes));
+    }
     this.contentType = textIn(json, 'contentType');
     this.revision = numberIn(json, 'revision');
     this.createRevision = numberIn(json, 'createRevision');
@@ -52,6 +61,12 @@ export class Item extends Keyed {
   json<T = unknown>(): T {
     return JSON.parse(sourceOf(this.bytes));
   }
+}
+
+/** Decoding bytes that are not UTF-8 is slow, and few programs want the result. */
+function textOnDemand(bytes: Uint8Array): PropertyDescriptor {
+  let text: string | undefined;
+  return { get: () => (text ??= textOf(bytes)) };
 }
 
 function decoded(json: JsonObject): Uint8Array | undefined {

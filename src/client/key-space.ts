@@ -25,7 +25,11 @@ export class KeySpace {
     if (typeof key === 'string') return this.name(key);
     if (this.prefix === '') return key;
     if (key.length === 0) throw new TypeError(EMPTY_NAME);
-    return Uint8Array.from([...bytesOf(this.prefix), ...key]);
+    const prefix = bytesOf(this.prefix);
+    const whole = new Uint8Array(prefix.length + key.length);
+    whole.set(prefix);
+    whole.set(key, prefix.length);
+    return whole;
   }
 
   range<Given extends Range>(range: Given): Given {

@@ -24,6 +24,16 @@ test('text, bytes and JSON come back as they were', async () => {
   expect((await store.get('config'))?.json()).toEqual({ theme: 'dark' });
 });
 
+test('a binary or long value has its text, also in a copy of the item', async () => {
+  const { store } = await startStore();
+  const long = 'é'.repeat(20_000);
+  await store.put('binary', Uint8Array.of(0x61, 0xff));
+  await store.put('long', long);
+  const got = [await store.get('binary'), await store.get('long')];
+  for (const items of [got, await store.list('').toArray()])
+    expect(structuredClone(items)).toMatchObject([{ text: 'a\uFFFD' }, { text: long }]);
+});
+
 test.each(['a b/c?d=e&f#g%h', '.', '..', '../..', 'a/../b', '/', '//', '键/é', 'x/keepalive', '+'])(
   'the key %j is read, listed, watched and deleted as itself',
   async (key) => {
