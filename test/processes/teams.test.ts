@@ -160,13 +160,13 @@ test('import and undo stop at a quota, say how far they got, and can be finished
   const file = path.join(temporaryFolder(), 'keys.jsonl');
   writeFileSync(
     file,
-    Array.from({ length: 600 }, (_, at) => `{"key":"a/${at}","value":"v"}\n`).join(''),
+    Array.from({ length: 2600 }, (_, at) => `{"key":"a/${at}","value":"v"}\n`).join(''),
   );
-  await limit(550);
+  await limit(2550);
   expect(await run(user, importKeys, file, {})).toMatch(
-    /^1: .*from line 501 on.*the quota on "a\/".*500 keys of the file were written/s,
+    /^1: .*from line 2501 on.*the quota on "a\/".*2,500 keys of the file were written/s,
   );
-  await limit(600);
+  await limit(2600);
   expect(await run(user, importKeys, file, {})).toMatch(/^0: /);
 
   // Its undo is too large for one revision.

@@ -1,6 +1,7 @@
-/** `synod import`: checks a whole file, and then writes its keys, several hundred at a time. */
+/** `synod import`: checks a whole file, and then writes its keys, a batch at a time. */
 import { durationMs } from '../../client/duration.ts';
 import { ConditionFailed } from '../../client/client.ts';
+import type { JsonObject } from '../../client/json.ts';
 import type { Call } from '../command-tree.ts';
 import { parseDuration } from '../durations.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
@@ -12,11 +13,12 @@ import type { CopyOptions } from './copy/copy-options.ts';
 import { type ImportedKey, ImportFile, type Leased } from './import-file.ts';
 import { refusal } from './import-formats.ts';
 import { type ImportInput, openImportInput } from './import-input.ts';
-import { isUnchanged, storedItems } from './stored-items.ts';
+import { absenceGuards, isUnchanged, storedItems } from './stored-items.ts';
 import { printable } from '../../process/terminal-text.ts';
 
-/** Batch sizes, which replicas of every version take. */
-const BATCH_ITEMS = 500;
+const BATCH_KEYS = 2500;
+/** `--curl` asks no replica for its limits. Those of every version take this many keys. */
+const CURL_LIMITS = { keys: 500, valueBytes: Infinity };
 const BATCH_CHARS = 1_000_000;
 /** How often a batch is compared and sent while other clients change its keys. */
 const ATTEMPTS = 5;
@@ -38,8 +40,9 @@ export async function importKeys(call: Call<CopyOptions>): Promise<number | void
     input: await openImportInput(args[0]),
   };
   try {
-    const count = await check(job);
-    const { leased, unchanged } = await write(job, count);
+    const size = await check(job);
+    const { count } = size;
+    const { leased, unchanged } = await write(job, size);
     const others = { ...(unchanged > 0 && { unchanged }), ...(leased > 0 && { leased }) };
     if (session.isJson) session.out.json({ keys: count - leased, dryRun, ...others });
     else {
@@ -73,11 +76,18 @@ interface Job {
   readonly leased: Leased | undefined;
 }
 
-/** Validates the whole input, and resolves to the number of keys. */
-async function check({ input, leased, session }: Job): Promise<number> {
+/** The number of keys in the input, and in a full batch. */
+interface Size {
+  readonly count: number;
+  readonly batchKeys: number;
+}
+
+/** Validates the whole input. */
+async function check({ input, leased, session }: Job): Promise<Size> {
   const file = new ImportFile(leased);
   const progress = new Progress(session.out, { unit: 'keys checked' });
   let count = 0;
+  let limits = CURL_LIMITS;
   let largest: { readonly bytes: number; readonly key?: ImportedKey } = { bytes: 0 };
   try {
     for await (const key of file.keys(input.read())) {
@@ -85,7 +95,8 @@ async function check({ input, leased, session }: Job): Promise<number> {
       if (bytes > largest.bytes) largest = { bytes, key };
       progress.at((count += 1));
     }
-    const most = session.isCurl ? Infinity : (await limitsOf(session)).valueBytes;
+    if (!session.isCurl) limits = await limitsOf(session);
+    const most = limits.valueBytes;
     if (largest.key !== undefined && largest.bytes > most) {
       const problem = `the value has ${largest.bytes} bytes; at most ${most} are allowed`;
       throw refusal(largest.key.place, problem, ['remove the key, or raise limits.valueBytes']);
@@ -97,16 +108,16 @@ async function check({ input, leased, session }: Job): Promise<number> {
   }
   if (count === 0) session.out.note('Warning: there are no keys to import.');
   for (const note of file.notes) session.out.note(`Warning: ${note}.`);
-  return count;
+  return { count, batchKeys: Math.min(limits.keys, BATCH_KEYS) };
 }
 
-async function write(job: Job, total: number): Promise<Batch['skipped']> {
+async function write(job: Job, size: Size): Promise<Batch['skipped']> {
   const { dryRun, input, leased, session } = job;
   const progress = new Progress(session.out, {
     unit: dryRun ? 'keys compared' : 'keys written',
-    total,
+    total: size.count,
   });
-  const batch = new Batch(job, total);
+  const batch = new Batch(job, size);
   try {
     for await (const key of new ImportFile(leased).keys(input.read())) {
       await batch.add(key);
@@ -139,25 +150,36 @@ interface ComparedKey extends ImportedKey {
   readonly revision?: number;
 }
 
+/** No guard asks for a TTL, but a key gets one only in a new revision. */
+function guardOf({ put: { key64, ttl }, revision }: ComparedKey): JsonObject {
+  return ttl === undefined && revision !== undefined ? { key64, revision } : { key64, lease: null };
+}
+
+function isOutdated(error: unknown): boolean {
+  return error instanceof CommandError && error.cause instanceof ConditionFailed;
+}
+
 /** Batches puts into transactions. A transaction can write each key only once. */
 class Batch {
   readonly #session: Session;
   readonly #isDry: boolean;
-  readonly #total: number;
+  readonly #size: Size;
   readonly #keys = new Map<string, ImportedKey>();
   #chars = 0;
+  /** Whether the store had no key of the last batch. The next is then sent without reading it. */
+  #expectsNew = false;
   written = 0;
   readonly skipped = { unchanged: 0, leased: 0 };
 
-  constructor({ dryRun, session }: Job, total: number) {
+  constructor({ dryRun, session }: Job, size: Size) {
     this.#isDry = dryRun;
     this.#session = session;
-    this.#total = total;
+    this.#size = size;
   }
 
   async add(key: ImportedKey): Promise<void> {
     const chars = JSON.stringify(key.put).length;
-    const isFull = this.#keys.size >= BATCH_ITEMS || this.#chars + chars > BATCH_CHARS;
+    const isFull = this.#keys.size >= this.#size.batchKeys || this.#chars + chars > BATCH_CHARS;
     if (isFull || this.#keys.has(key.put.key64)) await this.flush();
     this.#keys.set(key.put.key64, key);
     this.#chars += chars;
@@ -167,11 +189,11 @@ class Batch {
     const all = [...this.#keys.values()];
     const [first] = all;
     if (first === undefined) return;
-    if (this.#session.isCurl && all.length < this.#total) {
+    if (this.#session.isCurl && all.length < this.#size.count) {
       throw new UsageError('--curl shows one request, and this file needs several');
     }
     try {
-      await this.#write(all);
+      if (!(await this.#create(first, all))) await this.#write(all);
     } catch (error) {
       if (!(error instanceof CommandError) || error.status === EXIT.unknown) throw error;
       const message = `from line ${first.place.line()} on, ${error.message}`;
@@ -182,14 +204,26 @@ class Batch {
     this.#chars = 0;
   }
 
+  /** Writes keys that are expected to be new. Returns false if they need to be compared. */
+  async #create(first: ImportedKey, all: readonly ImportedKey[]): Promise<boolean> {
+    if (!this.#expectsNew || this.#isDry) return false;
+    const guards = await absenceGuards(this.#session, [...this.#keys.keys()]);
+    try {
+      await this.#send({ revision: 0, ...first }, all, guards);
+      return true;
+    } catch (error) {
+      if (isOutdated(error)) return false;
+      throw error;
+    }
+  }
+
   async #write(all: readonly ImportedKey[], attempt = 1): Promise<void> {
     const changed = this.#session.isCurl ? all : await this.#changedOf(all);
     if (this.#isDry || changed[0] === undefined) return;
     try {
-      await this.#send(changed[0], changed);
+      await this.#send(changed[0], changed, changed.map(guardOf));
     } catch (error) {
-      const isOutdated = error instanceof CommandError && error.cause instanceof ConditionFailed;
-      if (!isOutdated || attempt === ATTEMPTS) throw error;
+      if (!isOutdated(error) || attempt === ATTEMPTS) throw error;
       await this.#write(changed, attempt + 1);
     }
   }
@@ -200,6 +234,7 @@ class Batch {
       this.#session,
       all.map(({ put }) => put.key64),
     );
+    this.#expectsNew = items.every((item) => item === undefined);
     return all.flatMap((key, at) => {
       const item = items[at];
       const compared = { place: key.place, put: key.put, revision: item?.revision ?? 0 };
@@ -221,7 +256,11 @@ class Batch {
    * Sends the batch, which fails if a key may have gained a lease or a TTL since it was read. A value
    * too large for a transaction is sent as a plain put.
    */
-  #send({ put: first, revision }: ComparedKey, all: readonly ComparedKey[]): Promise<unknown> {
+  #send(
+    { put: first, revision }: ComparedKey,
+    all: readonly ImportedKey[],
+    guards: readonly JsonObject[],
+  ): Promise<unknown> {
     const undone = 'nothing was written';
     const exactType = all.some(({ put }) => put.contentType !== undefined);
     if (this.#chars > BATCH_CHARS) {
@@ -237,10 +276,6 @@ class Batch {
         }),
       );
     }
-    // No guard asks for a TTL, but a key gets one only in a new revision.
-    const guards = all.map(({ put: { key64, ttl }, revision: read }) =>
-      ttl === undefined && read !== undefined ? { key64, revision: read } : { key64, lease: null },
-    );
     // oxlint-disable-next-line no-thenable -- `then` is a field of the transaction API
     const json = JSON.stringify({ if: guards, then: all.map(({ put }) => put) });
     return this.#session.write({ undone }, ({ kv }, call) => kv.txn(json, { exactType, ...call }));

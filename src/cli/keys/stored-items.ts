@@ -1,6 +1,8 @@
 /** Compares the keys of an import with those in the store. */
 import type { Item } from '../../client/item.ts';
-import { isObject } from '../../client/json.ts';
+import { isObject, type JsonObject } from '../../client/json.ts';
+import { ifPartial } from '../../client/readable-part.ts';
+import { type KeyRange, KV } from '../../client/routes/kv.ts';
 import { codeOf, type Session } from '../session.ts';
 import type { ImportedKey } from './import-file.ts';
 
@@ -28,6 +30,32 @@ export async function storedItems(
       ...(await storedItems(session, keys64.slice(half))),
     ];
   }
+}
+
+/**
+ * Guards that hold only if none of the keys exists. In an export, which is sorted, a batch of new
+ * keys mostly spans an empty range, and then one guard stands for all but the last key.
+ */
+export async function absenceGuards(
+  session: Session,
+  keys64: readonly string[],
+): Promise<readonly JsonObject[]> {
+  const absent = (key64: string): JsonObject => ({ key64, revision: 0 });
+  const keys = keys64.map((key) => Buffer.from(key, 'base64url'));
+  const start = keys.reduce((least, key) => (key.compare(least) < 0 ? key : least));
+  const end = keys.reduce((most, key) => (key.compare(most) > 0 ? key : most));
+  if (start === end || !(await isEmpty(session, { start, end }))) return keys64.map(absent);
+  const end64 = end.toString('base64url');
+  return [{ start64: start.toString('base64url'), end64, exists: false }, absent(end64)];
+}
+
+/** False also if the token may not read the whole range, which a guard would need. */
+async function isEmpty(session: Session, range: KeyRange): Promise<boolean> {
+  let isPartial = false;
+  const { count } = await session.read((client, call) =>
+    client.send(ifPartial(KV.count(range, call), () => (isPartial = true))),
+  );
+  return count === 0 && !isPartial;
 }
 
 export function isUnchanged({ place: { json }, put }: ImportedKey, item: Item): boolean {

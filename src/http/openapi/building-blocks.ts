@@ -97,7 +97,8 @@ export function onlyWith(name: string, other: string): Rule {
 export function notWith(name: string, ...others: readonly string[]): Rule {
   return {
     breach(value) {
-      const other = others.find((one) => countOf(value, [name, one]) === 2);
+      if (value[name] === undefined) return undefined;
+      const other = others.find((one) => value[one] !== undefined);
       return other === undefined ? undefined : both([name, other]);
     },
     schema: { dependentSchemas: { [name]: { not: anyRequired(others) } } },
@@ -117,7 +118,9 @@ function anyRequired(names: readonly string[]): Json {
 }
 
 function countOf(value: Json, names: readonly string[]): number {
-  return names.filter((name) => value[name] !== undefined).length;
+  let count = 0;
+  for (const name of names) if (value[name] !== undefined) count += 1;
+  return count;
 }
 
 function both(names: readonly string[]): string {
