@@ -1,7 +1,12 @@
 /** Backups as streams of bytes: reads one, verifies one, or makes one from a local state. */
 import { assert } from '../runtime/assert.ts';
 import type { Level } from '../paxos/cluster-level.ts';
-import { type BackupHead, BackupWriter, readBackup } from '../storage/state/backup-file.ts';
+import {
+  type BackupHead,
+  BackupWriter,
+  checkBytes,
+  readBackup,
+} from '../storage/state/backup-file.ts';
 import { ItemStream } from './item-stream.ts';
 import type { StatePart } from '../storage/state/state-view.ts';
 import type { Engine } from '../storage/engine/engine.ts';
@@ -51,6 +56,15 @@ export async function peekHead(source: ByteStream): Promise<{ head: BackupHead; 
     yield* source;
   }
   return { head: (await readBackup(tapped())).head, all: all() };
+}
+
+/** Finds a damaged or truncated backup at little cost, ahead of a reader that verifies it all. */
+export async function checkChecksum(stream: ByteStream): Promise<void> {
+  try {
+    await checkBytes(stream);
+  } finally {
+    await stream.return();
+  }
 }
 
 /** Verifies a whole backup. Rejects with a `StorageError` if it is damaged or incomplete. */
@@ -107,7 +121,8 @@ export async function* backupOf(
       Math.max(SHORT_REVISIONS - 1, lastLevelOf(engine, level)),
     );
     let part = await read(undefined);
-    for (; part.more; part = await read(part.entries.at(-1)?.[0])) yield writer.frame(part.entries);
+    for (; part.more; part = await read(part.entries.at(-1)?.[0]))
+      yield writer.frame(part.entries, part.records);
     yield writer.lastFrame(part.entries);
   } finally {
     view.close();

@@ -7,6 +7,7 @@ import type { ByteStream } from './backup-streams.ts';
 
 /** Paths that mean stdin. Opening them fails if stdin is a socket, as under Node or systemd. */
 const STANDARD_INPUT = new Set(['-', '/dev/stdin', '/dev/fd/0']);
+const READ_BYTES = 1024 * 1024;
 const GZIP = Buffer.of(0x1f, 0x8b);
 
 export function isStandardInput(path: string): boolean {
@@ -18,7 +19,9 @@ export async function* rawInput(path: string): ByteStream {
   if (isStandardInput(path) && process.stdin.isTTY) {
     throw new StorageError('standard input is a terminal: name a file, or pipe one in');
   }
-  const source: Readable = isStandardInput(path) ? process.stdin : createReadStream(path);
+  const source: Readable = isStandardInput(path)
+    ? process.stdin
+    : createReadStream(path, { highWaterMark: READ_BYTES });
   try {
     yield* source;
   } catch (cause) {

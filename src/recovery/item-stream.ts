@@ -31,7 +31,8 @@ export class ItemStream {
   }
 
   async *#read(slot: number, parts: AsyncIterable<readonly Entry[]>): ItemStream['items'] {
-    for await (const entries of parts) yield entries.flatMap((entry) => this.#take(entry) ?? []);
+    for await (const entries of parts)
+      yield entries.map((entry) => this.#take(entry)).filter((item) => item !== undefined);
     const { appliedUpTo, contentSum } = this.meta;
     if (appliedUpTo !== slot || contentSum !== this.#decoder?.contentSum) throw this.#mismatch();
   }
@@ -40,7 +41,7 @@ export class ItemStream {
     const [key, value] = entry;
     if (this.#meta !== undefined) throw this.#damaged('records follow its meta record');
     this.#decoder ??= isEngineStream(key) ? new EngineItems() : new LegacyItems();
-    if (META_KEY.equals(key)) {
+    if (key.length === META_KEY.length && META_KEY.equals(key)) {
       this.#meta = withTimers(parseMeta(value).meta, this.#decoder.timers);
       return undefined;
     }

@@ -21,7 +21,7 @@ import {
   refuseNonEmpty,
 } from '../../storage/directory/new-cluster.ts';
 import { restoreBackup, type RestoreOptions as Restoring } from '../../recovery/restore-backup.ts';
-import { checkBackup, type CheckedBackup, withBackup } from '../../recovery/backup-streams.ts';
+import { checkChecksum, type CheckedBackup, withBackup } from '../../recovery/backup-streams.ts';
 import { Output } from '../output.ts';
 import { backupFailure } from './failures.ts';
 import { dataWarnings, loadNewMember, NEXT_STEP, warningsOn } from './new-member.ts';
@@ -65,7 +65,7 @@ export function rehearsal(location: string, flags: RestoreFlags): Restore {
   };
 }
 
-/** Restores a backup as a new cluster of the given replicas. Verifies a local file beforehand. */
+/** Restores a backup as a new cluster of the given replicas. A local file's checksum comes first. */
 export async function restoreReplicas(
   location: string,
   flags: RestoreFlags,
@@ -80,7 +80,7 @@ export async function restoreReplicas(
     return await interruptibly((ifInterrupted) =>
       withSource(options, async (source) => {
         const open = () => withProgress(source.open(), out);
-        if (source.isFile === true) await checkBackup(open());
+        if (source.isFile === true) await checkChecksum(open());
         const made = await restoreBackup({
           ...first,
           others,

@@ -147,7 +147,7 @@ class OpenBackup implements Backup {
   }
 
   #readRecords(done: (error: Error | undefined, piece: Uint8Array | undefined) => void): void {
-    this.#view.read(this.#after, PIECE_BYTES, (error, { entries, more }) => {
+    this.#view.read(this.#after, PIECE_BYTES, (error, { entries, more, records }) => {
       if (error instanceof DamagedStateError) this.#replica.store.onDamage(error);
       if (error !== undefined) return done(error, undefined);
       if (isInDoubt(this.#replica))
@@ -157,7 +157,7 @@ class OpenBackup implements Backup {
         );
       const [key] = entries.at(-1) ?? [];
       this.#after = key ?? this.#after;
-      if (more) return done(undefined, this.#writer.frame(entries));
+      if (more) return done(undefined, this.#writer.frame(entries, records));
       this.#stage = 'end';
       const isWhole = key !== undefined && META_KEY.equals(key);
       if (!isWhole) return done(new Error('the state has no meta record'), undefined);

@@ -191,12 +191,12 @@ export function stateHash(contentSum: string, meta: Uint8Array): string {
   return hexOf(new Uint32Array(digest));
 }
 
-function addTo(sum: Uint32Array, low: number, high: number): void {
+export function addTo(sum: Uint32Array, low: number, high: number): void {
   const lowSum = (sum[0] ?? 0) + low;
   sum[0] = lowSum;
   sum[1] = (sum[1] ?? 0) + high + Math.floor(lowSum / WORD);
 }
 
-function hexOf([low = 0, high = 0]: Uint32Array): string {
+export function hexOf([low = 0, high = 0]: Uint32Array): string {
   return high.toString(16).padStart(8, '0') + low.toString(16).padStart(8, '0');
 }

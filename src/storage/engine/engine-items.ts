@@ -1,37 +1,36 @@
 /** Decodes the items in an engine snapshot without history, such as a backup (engine-stream.ts). */
 import { NO_TIMERS } from '../../kv/leases/lease-timers.ts';
-import { asBuffer } from '../database/bytes.ts';
+import { asBuffer, UINT32_BYTES } from '../database/bytes.ts';
 import type { Entry } from '../database/database.ts';
 import { DamagedStateError } from '../database/storage-error.ts';
 import type { ItemDecoder } from '../state/state-view.ts';
 import type { PageEntry } from '../state/state.ts';
 import { withEncoded } from '../state/timer-bytes.ts';
-import { EMPTY_SUM } from './contents.ts';
-import { importEntry } from './engine-stream.ts';
-
-const SUM_BITS = 64;
+import { addTo, hexOf } from './contents.ts';
+import { importEntry, type Importer } from './engine-stream.ts';
 
 export class EngineItems implements ItemDecoder {
   timers = NO_TIMERS;
-  #sum = 0n;
+  readonly #sum = new Uint32Array(2);
+  #found: PageEntry | undefined;
+  readonly #importer: Importer = {
+    importItem: (key, item) => void (this.#found = { key, item }),
+    importTimers: (bytes) => void (this.timers = withEncoded(this.timers, bytes)),
+    importChange,
+  };
 
   get contentSum(): string {
-    return this.#sum.toString(16).padStart(EMPTY_SUM.length, '0');
+    return hexOf(this.#sum);
   }
 
   take(entry: Entry): PageEntry | undefined {
-    let found: PageEntry | undefined;
-    importEntry(
-      {
-        importItem: (key, item) => void (found = { key, item }),
-        importTimers: (bytes) => void (this.timers = withEncoded(this.timers, bytes)),
-        importChange,
-      },
-      entry,
-    );
+    importEntry(this.#importer, entry);
+    const found = this.#found;
     if (found === undefined) return undefined;
+    this.#found = undefined;
     // Add the item's digest, which is the first 8 bytes of the entry, to the state checksum.
-    this.#sum = BigInt.asUintN(SUM_BITS, this.#sum + asBuffer(entry[1]).readBigUInt64LE());
+    const digest = asBuffer(entry[1]);
+    addTo(this.#sum, digest.readUInt32LE(0), digest.readUInt32LE(UINT32_BYTES));
     return found;
   }
 }

@@ -22,7 +22,13 @@ import { type LeaseTimers, NO_TIMERS } from '../../kv/leases/lease-timers.ts';
 import { isSystemKey, systemKey, unprefixed } from '../../kv/system-records.ts';
 import type { Slot } from '../../paxos/command.ts';
 import type { Epoch } from '../../paxos/membership.ts';
-import { asBuffer, readUint64, UINT64_BYTES, writeUint64 } from '../database/bytes.ts';
+import {
+  asBuffer,
+  readUint64,
+  UINT64_BYTES,
+  writeByteString,
+  writeUint64,
+} from '../database/bytes.ts';
 import type { Entry } from '../database/database.ts';
 import type { WatchScan } from '../database/scans.ts';
 import { DamagedStateError } from '../database/storage-error.ts';
@@ -56,6 +62,7 @@ const FIRST_TAG = 0x61;
 const ITEM_TAG = 0x62;
 const CHANGE_TAG = 0x63;
 const DELETIONS_TAG = 0x64;
+const NAME_AT = 2;
 const ROLE_AT = DIGEST_BYTES + UINT64_BYTES;
 const CHANGE_PREFIX_BYTES = ROLE_AT + 1;
 /** Flag in a change entry: it includes the leader's wall-clock time. */
@@ -107,7 +114,7 @@ export function importChecked(importer: Importer, entry: Entry): void {
   const value = asBuffer(entry[1]);
   if (entryKey[0] === ITEM_TAG) {
     const { item, key } = contentIn(value, 0);
-    if (item === undefined || !itemKey(key).equals(entryKey)) throw damaged('it has the wrong key');
+    if (item === undefined || !isItemKey(entryKey, key)) throw damaged('it has the wrong key');
     importer.importItem(key, item);
   } else if (entryKey[0] === CHANGE_TAG && entryKey.length === 1 + UINT64_BYTES) {
     const role = value[ROLE_AT] ?? 0;
@@ -143,13 +150,26 @@ function damaged(problem: string): DamagedStateError {
 }
 
 function itemKey(key: Key): Buffer {
-  const name = Buffer.from(unprefixed(key), 'latin1');
-  return Buffer.concat([Buffer.of(ITEM_TAG, Number(isSystemKey(key))), name]);
+  const name = unprefixed(key);
+  const bytes = Buffer.allocUnsafe(NAME_AT + name.length);
+  bytes[0] = ITEM_TAG;
+  bytes[1] = Number(isSystemKey(key));
+  writeByteString(bytes, name, NAME_AT);
+  return bytes;
+}
+
+/** Whether the key of an item entry is `itemKey(key)`, which would take far longer to build. */
+function isItemKey(entryKey: Uint8Array, key: Key): boolean {
+  const name = unprefixed(key);
+  if (entryKey.length !== NAME_AT + name.length) return false;
+  for (let at = 0; at < name.length; at += 1)
+    if (entryKey[NAME_AT + at] !== name.charCodeAt(at)) return false;
+  return entryKey[1] === Number(isSystemKey(key));
 }
 
 /** The smallest key after the one in this item entry, for resuming a stream. */
 function keyAfter(entryKey: Buffer): Key {
-  const name = `${entryKey.toString('latin1', 2)}\0`;
+  const name = `${entryKey.toString('latin1', NAME_AT)}\0`;
   return entryKey[1] === 0 ? name : systemKey(name);
 }
 

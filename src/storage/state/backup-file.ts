@@ -85,8 +85,8 @@ export class BackupWriter {
     return this.#count(Buffer.from(`${JSON.stringify(head)}\n`));
   }
 
-  frame(entries: readonly Entry[]): Buffer {
-    const records = encodeRecords(entries);
+  /** `records` are the entries, if they are encoded already. */
+  frame(entries: readonly Entry[], records: Uint8Array = encodeRecords(entries)): Buffer {
     return this.#count(Buffer.concat([lengthOf(records.length), records]));
   }
 
@@ -116,6 +116,17 @@ export interface BackupReader {
 /** Parses a backup's header and returns a reader. Throws a descriptive `StorageError`. */
 export async function readBackup(stream: AsyncIterable<Buffer>): Promise<BackupReader> {
   const bytes = new ByteReader(stream);
+  return { ...(await readHead(bytes)), frames: decoded(framesOf(bytes)) };
+}
+
+/** Verifies a backup's checksum, without decoding its records. Throws a `StorageError`. */
+export async function checkBytes(stream: AsyncIterable<Buffer>): Promise<void> {
+  const bytes = new ByteReader(stream);
+  await readHead(bytes);
+  for await (const _ of framesOf(bytes));
+}
+
+async function readHead(bytes: ByteReader): Promise<Omit<BackupReader, 'frames'>> {
   const line = await bytes.line(MAX_HEAD_BYTES);
   const json = parseJson(line.toString());
   if (!formatSchema.safeParse(json).success) throw noBackup(line);
@@ -124,7 +135,7 @@ export async function readBackup(stream: AsyncIterable<Buffer>): Promise<BackupR
   if (!parsed.success) throw new StorageError(`not a backup: ${z.prettifyError(parsed.error)}`);
   const { format: _, version, ...head } = parsed.data;
   const level = FIRST_LEVEL + version - FIRST_VERSION;
-  return { head, level, frames: framesOf(bytes) };
+  return { head, level };
 }
 
 function noBackup(start: Buffer): StorageError {
@@ -137,13 +148,19 @@ function noBackup(start: Buffer): StorageError {
   return new StorageError(`not a backup: ${what}`);
 }
 
-async function* framesOf(bytes: ByteReader): AsyncIterable<readonly Entry[]> {
+async function* framesOf(bytes: ByteReader): AsyncIterable<Buffer> {
   for (;;) {
     const digest = bytes.digest();
     const length = (await bytes.exactly(UINT32_BYTES)).readUInt32BE();
     if (length === 0) return checkEnd(bytes, digest);
     if (length > MAX_FRAME_BYTES) throw new StorageError('damaged backup: a frame is too long');
-    const entries = decodeRecords(await bytes.exactly(length));
+    yield await bytes.exactly(length);
+  }
+}
+
+async function* decoded(frames: AsyncIterable<Buffer>): AsyncIterable<readonly Entry[]> {
+  for await (const frame of frames) {
+    const entries = decodeRecords(frame);
     if (entries === undefined)
       throw new StorageError('damaged backup: a frame without valid records');
     yield entries;
