@@ -28,7 +28,7 @@ export interface ScanOptions {
   readonly isAbandoned: () => boolean;
 }
 
-export interface Walk extends KeyRange {
+export interface Walk extends KeyRange, Pick<PageQuery, 'detailOf'> {
   readonly revision: number;
   /** Charges retained pages to the request's memory budget. The scan may wait for room. */
   readonly keptIn?: Share | undefined;
@@ -130,10 +130,10 @@ export class RangeScan {
 
   #readPage(walk: Walk, done: (result: ItemPage | ScanStop) => void): void {
     const { capacity, replica, rules, withLeases = false } = this.#options;
-    const { end, revision, start } = walk;
+    const { detailOf, end, revision, start } = walk;
     const wanted = walk.pageLimit?.() ?? PAGE_KEYS;
     const limit = wanted <= 2 * PAGE_KEYS ? wanted : PAGE_KEYS;
-    const query = { start, end, revision, limit, maxBytes: PAGE_BYTES };
+    const query = { start, end, revision, limit, maxBytes: PAGE_BYTES, detailOf };
     const finish = (result: ItemPage | ScanStop): void => {
       capacity.endPage();
       done(result);

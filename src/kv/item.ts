@@ -82,10 +82,10 @@ export function readItem(item: Item): Item {
 }
 
 /** Returns a copy of the item with an empty value. The copy is safe to retain. */
-export function withoutValue(item: Item, contentType = item.contentType): Item {
+export function withoutValue(item: ItemFacts, contentType = item.contentType ?? ''): Item {
   const { createRevision, lifetime, revision, version } = item;
   const rest = { value: NO_BYTES, contentType, createRevision, revision, version };
-  return lifetime === undefined ? rest : { ...rest, lifetime };
+  return lifetime === undefined ? rest : withLifetime(rest, lifetime);
 }
 
 /** Maximum length of a content type. It equals Node's limit on the total size of HTTP headers. */

@@ -17,6 +17,7 @@ import { watch } from '../../src/cli/keys/watch.ts';
 import { Output, type Sink } from '../../src/cli/output.ts';
 import { runReported, Session } from '../../src/cli/session.ts';
 import { startStore, type StoreFixture } from '../client/store.ts';
+import { startHttp } from '../http/http-fixture.ts';
 
 let fixture: StoreFixture;
 
@@ -44,6 +45,14 @@ test('ls sorts, filters and counts a range', async () => {
   expect(await run(list, { maxCreateRevision: '2' })).toBe('0: a\nc\n');
   expect(await run(list, { start: 'b', count: true })).toBe('0: 2\n');
   expect(await run(list, { minRevision: 'x' })).toMatch(/^2: .*--min-revision/);
+});
+
+test('ls lists all keys of a replica that has short pages', async () => {
+  const short = await startHttp({ listItems: 2, listItemsByDefault: 2 });
+  onTestFinished(() => short.server.close());
+  fixture = { ...fixture, url: short.url };
+  for (const key of ['c', 'a', 'b']) await run(put, {}, key, 'v');
+  expect(await run(list, {})).toBe('0: a\nb\nc\n');
 });
 
 test('del deletes a range after it was confirmed', async () => {

@@ -1,5 +1,6 @@
-import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import type { Operation } from '../../src/kv/operation.ts';
+import { RecordReader } from '../../src/storage/engine/record-reader.ts';
 import { startHttp, type HttpFixture } from './http-fixture.ts';
 import { call, type RawResponse } from './raw-client.ts';
 
@@ -157,6 +158,20 @@ test('a delimiter groups keys, and a group is never split', async () => {
   expect([first.items, first.prefixes]).toEqual([['a'], ['d/']]);
   const second = await list(`?keys&delimiter=/&limit=2&cursor=${first.next}`);
   expect([second.items, second.prefixes, second.next]).toEqual([['f'], ['e/'], null]);
+});
+
+test.each([
+  ['?keys', 0],
+  ['?keys&minRevision=2', 0],
+  ['?keys&order=version&descending', 0],
+  ['?keys&order=value', 5],
+  ['?delimiter=/', 2],
+])('%s reads %i values', async (query, values) => {
+  await fill(['a', 'd/1', 'd/2', 'e/1', 'f']);
+  const reads = vi.spyOn(RecordReader.prototype, 'fromMemory');
+  onTestFinished(() => reads.mockRestore());
+  expect(JSON.stringify((await list(query)).items)).toContain('"f"');
+  expect(reads).toHaveBeenCalledTimes(values);
 });
 
 test('a page ends before it is too large, and the next one continues', async () => {

@@ -133,7 +133,6 @@ test('a sorted page is the start of the sorted range, and as full as its limits 
         order,
         limit,
         maxBytes,
-        keysOnly: false,
         filter: undefined,
         after: undefined,
       });

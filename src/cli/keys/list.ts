@@ -1,5 +1,6 @@
 /** `synod ls`: lists or counts keys. */
 import type { Selection } from '../../client/client.ts';
+import { SynodError } from '../../client/errors.ts';
 import { isObject } from '../../client/json.ts';
 import type { ReadOptions } from '../../client/options.ts';
 import { KV, type RangePage } from '../../client/routes/kv.ts';
@@ -34,6 +35,8 @@ export interface ListOptions {
 
 const HEAD = ['KEY', 'REVISION', 'BYTES', 'ENDS IN'];
 const PAGE_ITEMS = 1000;
+/** A name costs little beside a request. */
+const PAGE_NAMES = 10_000;
 
 export const list = orFromBackup(listKeys);
 
@@ -72,13 +75,21 @@ async function listKeys(
   }
   let left = options.limit === undefined ? Infinity : parseWhole('--limit', options.limit, 1);
   const isShort = !long && !session.isJson;
-  const limit = Math.min(left, PAGE_ITEMS);
+  let limit: number | undefined = Math.min(left, isShort && !delimiter ? PAGE_NAMES : PAGE_ITEMS);
   let isFirst = true;
   const pages =
     saved?.pages(range, { delimiter: delimiter ?? '', limit: left }) ??
     session.pages<RangePage<unknown>>((client, call) => {
-      const page = (isShort ? KV.keys : KV.range)(range, { ...at, delimiter, limit, ...call });
-      return client.send(visible<RangePage<unknown>>(page, session.out));
+      const read = () => {
+        const page = (isShort ? KV.keys : KV.range)(range, { ...at, delimiter, limit, ...call });
+        return client.send(visible<RangePage<unknown>>(page, session.out));
+      };
+      return read().catch((error: unknown) => {
+        if (!(error instanceof SynodError) || error.problem['parameter'] !== 'limit') throw error;
+        // The replica has a lower `limits.listItems`.
+        limit = undefined;
+        return read();
+      });
     });
   for await (const page of pages) {
     const entries = entriesOf(page).slice(0, left);

@@ -8,7 +8,6 @@
 import { auditedRange } from '../../monitoring/audited-names.ts';
 import { RangeScan, type ScanStop } from '../../api/range-scan.ts';
 import { mayReadAll } from '../../api/access/rights.ts';
-import { withoutValue } from '../../kv/item.ts';
 import type { Key } from '../../kv/key.ts';
 import { Failure, FAILURES, ofServer } from '../failures.ts';
 import type { CallOf } from '../handlers.ts';
@@ -69,12 +68,10 @@ function sendPages(call: CallOf<'RangeStream'>, query: RangeQuery, latest: numbe
       ...range,
       revision,
       keptIn: call.share,
-      keysOnly,
+      detailOf: keysOnly ? () => 'facts' : undefined,
       pageLimit: () => limit - taken,
       take({ entries, next }) {
-        const kvs = entries.map(({ item, key }) =>
-          keyValueOf(key, keysOnly ? withoutValue(item) : item),
-        );
+        const kvs = entries.map(({ item, key }) => keyValueOf(key, item));
         taken += kvs.length;
         rest = next;
         if (next === undefined || taken >= limit) {

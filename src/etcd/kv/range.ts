@@ -8,7 +8,7 @@ import { EMPTY_RANGE } from '../../kv/key-range.ts';
 import { keyValueOf } from '../keys.ts';
 import type { Outgoing } from '../protocol/messages.ts';
 import type { RangeQuery } from './range-query.ts';
-import type { Reading, Work } from './reading.ts';
+import { detailFor, type Reading, type Work } from './reading.ts';
 
 export interface RangeTools {
   readonly reading: Reading;
@@ -67,7 +67,8 @@ function* readFirst(
     return kvs.length < limit ? next : undefined;
   };
   const pageLimit = (): number => limit - kvs.length;
-  if (limit > 0) yield* reading.walk({ start, end, revision, keeps, pageLimit, take });
+  const detailOf = detailFor(keeps);
+  if (limit > 0) yield* reading.walk({ start, end, revision, keeps, detailOf, pageLimit, take });
   if (start === undefined) return { kvs, count: kvs.length, more: false };
   const count = kvs.length + (yield* reading.count({ start, end }, revision));
   return { kvs, count, more: true };
@@ -89,11 +90,12 @@ function* select(
     ...range,
     revision,
     keeps,
+    detailOf: detailFor(keeps),
     take(page) {
       const refused: Selected[] = [];
       for (const entry of page.entries) {
         if (filter !== undefined && !passes(entry.item, filter)) refused.push(entry);
-        else entries.push(keeps === 'keys' ? keyOnly(entry) : entry);
+        else entries.push(entry);
       }
       reading.drop(refused, keeps);
       count += page.entries.length;
@@ -109,8 +111,4 @@ function* select(
   });
   const kvs = yield* reading.inTurns(mapInSteps(entries, (entry) => sentOf(entry, keysOnly)));
   return { kvs, count, more: passed > limit };
-}
-
-function keyOnly({ item, key }: Selected): Selected {
-  return { key, item: withoutValue(item) };
 }

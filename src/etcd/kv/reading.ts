@@ -35,6 +35,11 @@ export interface ReadRequest<Response> {
 /** What a read retains of the items it scans. Retained data counts against the memory budget. */
 export type Keeping = 'items' | 'keys' | 'nothing';
 
+/** For a scan that looks at no more than it retains. etcd sends each key with its revisions. */
+export function detailFor(keeps: Keeping): Walk['detailOf'] {
+  return keeps === 'keys' ? () => 'facts' : undefined;
+}
+
 interface ReadingWalk extends Omit<Walk, 'keptIn' | 'keysOnly' | 'afterPage'> {
   /** What the scan retains of each item. Defaults to `nothing`. */
   readonly keeps?: Keeping;
@@ -174,6 +179,7 @@ export class Reading {
       end: keyAfter(key),
       revision,
       keeps,
+      detailOf: detailFor(keeps),
       pageLimit: () => 1,
       take: ({ entries }) => void (found = entries[0]?.item),
     });

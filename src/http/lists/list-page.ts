@@ -11,6 +11,7 @@ import {
   passes,
   type Selected,
 } from '../../kv/list-selection.ts';
+import type { Detail } from '../../storage/state/state.ts';
 import type { HttpContext } from '../context.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { Problem } from '../problem.ts';
@@ -24,7 +25,7 @@ import { respondInPieces } from '../response/backpressure.ts';
 import { type Texts, withCommas } from '../response/json-pieces.ts';
 import { jsonPreview } from './preview.ts';
 import { SortedPage } from './sorted-page.ts';
-import { problemOf, type RangeRead, readRange, scanOf } from './range-reads.ts';
+import { detailForNames, problemOf, type RangeRead, readRange, scanOf } from './range-reads.ts';
 
 export interface ListRequest {
   readonly prefix: Key;
@@ -91,7 +92,7 @@ export function respondWithList(reading: Reading, headers: readonly string[]): v
 
 /** Visits each key of the range that the caller may read. */
 function visitAll(
-  { deadline, exchange, revision }: Reading,
+  { deadline, exchange, list, revision }: Reading,
   { end, start }: KeyRange,
   {
     visit,
@@ -106,6 +107,7 @@ function visitAll(
     start,
     end,
     rules: exchange.caller.rules,
+    detailOf: list.shape === 'keys' ? () => detailForNames(list.listOptions) : undefined,
     take: ({ entries, next }) => {
       for (const entry of entries) visit(entry);
       return next;
@@ -136,6 +138,7 @@ function collectPage(reading: Reading, done: (content: PageContent) => void): vo
     start: list.cursor?.next ?? list.start,
     end: list.end,
     rules: exchange.caller.rules,
+    detailOf: collected.detailOf,
     pageLimit: () => (filter === undefined ? collected.room : Infinity),
     keptBytes: () => collected.bytes,
     take: (found) => collected.take(found),
@@ -153,13 +156,8 @@ function collectSortedPage(
   const { capacity, limits } = exchange.context;
   const { limit, shape, listOptions } = list;
   findCursorEntry(reading, (after) => {
-    const bounds = { limit, maxBytes: limits.listBytes, after };
-    const page = new SortedPage({
-      order,
-      filter: listOptions.filter,
-      keysOnly: shape === 'keys',
-      ...bounds,
-    });
+    const { filter } = listOptions;
+    const page = new SortedPage({ order, filter, limit, maxBytes: limits.listBytes, after });
     function* finish(): Steps<PageContent> {
       const { entries, more } = yield* page.finish();
       const items: string[] = [];
@@ -237,17 +235,31 @@ class ListPage {
     return this.#list.limit - this.#items.length - this.#prefixes.length;
   }
 
+  /** Values are read only for the items that are sent, so not for the keys of a group. */
+  get detailOf(): RangeRead['detailOf'] {
+    const { delimiter, listOptions, shape } = this.#list;
+    const ofName = detailForNames(listOptions);
+    if (shape === 'keys') return () => ofName;
+    if (delimiter === undefined) return undefined;
+    return (key): Detail => (this.#groupOf(key) === undefined ? 'item' : ofName);
+  }
+
   /** Adds scanned entries to the page. Returns the next key to scan, or `undefined` to stop. */
   take(page: ItemPage): Key | undefined {
     const { filter } = this.#list.listOptions;
+    let afterGroup = '';
     for (const { key, item } of page.entries) {
+      if (key < afterGroup) continue;
       if (filter !== undefined && !passes(item, filter)) continue;
       const group = this.#groupOf(key);
       if (group !== undefined) {
         const json = jsonKey(group);
         this.#prefixes.push(json);
         this.#bytes += json.length;
-        return this.#resume(prefixEnd(group));
+        const end = prefixEnd(group);
+        if (end === undefined || this.#isFull) return this.#resume(end);
+        afterGroup = end;
+        continue;
       }
       this.#push(key, item);
       if (this.#isFull) {
@@ -255,7 +267,7 @@ class ListPage {
         return this.#resume(isLast ? undefined : keyAfter(key));
       }
     }
-    return page.next;
+    return page.next !== undefined && page.next < afterGroup ? afterGroup : page.next;
   }
 
   get content(): PageContent {

@@ -11,7 +11,7 @@ import type { HttpExchange } from '../exchange.ts';
 import { jsonItem } from '../keys/item-json.ts';
 import { UTF8_TYPES } from '../route-spec.ts';
 import { Problem } from '../problem.ts';
-import { problemOf, scanOf } from './range-reads.ts';
+import { detailForNames, problemOf, scanOf } from './range-reads.ts';
 
 interface StreamedList {
   readonly start: Key;
@@ -58,7 +58,7 @@ class ListStream {
   }
 
   start(): void {
-    const { end, filter, revision, start } = this.#list;
+    const { end, filter, keysOnly, revision, start } = this.#list;
     const { caller, context, response } = this.#exchange;
     caller.needsReadable({ start, end });
     const keptIn = context.unsent.shareOf(response);
@@ -68,6 +68,7 @@ class ListStream {
         end,
         revision,
         keptIn,
+        detailOf: keysOnly ? () => detailForNames({ filter }) : undefined,
         pageLimit: () => (filter === undefined ? this.#left : Infinity),
         take: (page) => this.#write(page),
         afterPage: (resume) => {

@@ -2,6 +2,8 @@
 import type { Deadline } from '../../api/admission/deadline.ts';
 import { RangeScan, type ScanStop, type Walk } from '../../api/range-scan.ts';
 import type { Rules } from '../../kv/access/rules.ts';
+import type { ListOptions } from '../../kv/list-selection.ts';
+import type { Detail } from '../../storage/state/state.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { compacted, notDone } from '../response/outcome.ts';
 import { Problem } from '../problem.ts';
@@ -14,6 +16,13 @@ export interface RangeRead extends Omit<Walk, 'keptIn' | 'keysOnly'> {
   keptBytes?(): number;
   /** Called when the scan is complete. Not called if the request is refused. */
   done(): void;
+}
+
+/** What it takes to filter and sort keys of which only the names are sent. */
+export function detailForNames({ filter, order }: ListOptions): Detail {
+  const by = order?.by ?? 'key';
+  if (by === 'value') return 'item';
+  return by === 'key' && filter === undefined ? 'name' : 'facts';
 }
 
 export function scanOf(

@@ -4,7 +4,6 @@
  */
 import { ENTRY_BYTES } from '../../api/admission/memory-budget.ts';
 import type { Steps } from '../../api/admission/turns.ts';
-import { withoutValue } from '../../kv/item.ts';
 import {
   compareInOrder,
   type ListOrder,
@@ -20,7 +19,6 @@ interface SortedPageOptions {
   readonly limit: number;
   /** Page size limit, which the last entry may exceed. Sorting needs about twice this memory. */
   readonly maxBytes: number;
-  readonly keysOnly: boolean;
   /** The last entry of the previous page. */
   readonly after: Selected | undefined;
 }
@@ -41,12 +39,11 @@ export class SortedPage {
   }
 
   add(entry: Selected): void {
-    const { after, filter, keysOnly, order } = this.#options;
+    const { after, filter, order } = this.#options;
     if (filter !== undefined && !passes(entry.item, filter)) return;
     if (after !== undefined && compareInOrder(order, entry, after) <= 0) return;
     if (this.#cutAt !== undefined && compareInOrder(order, entry, this.#cutAt) > 0) return;
-    const needsValue = !keysOnly || order.by === 'value';
-    this.#push(needsValue ? entry : { key: entry.key, item: withoutValue(entry.item) });
+    this.#push(entry);
   }
 
   /** Drops entries that cannot fit on the page. Call it periodically while adding keys. */

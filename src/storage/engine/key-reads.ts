@@ -4,11 +4,13 @@
  * between them. That is safe: added entries are newer than the revision, and removed ones are older
  * than the history.
  */
+import { type Item, withoutValue } from '../../kv/item.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
 import { END_OF_KEYS } from '../../kv/system-records.ts';
 import { missing } from '../../runtime/assert.ts';
 import type {
+  Detail,
   KeyHistoryEntry,
   KeyHistoryPage,
   KeyHistoryQuery,
@@ -25,6 +27,8 @@ import { NEXT_TURN, type Task } from './task.ts';
 /** Index entries to visit per event loop turn when no record is read. */
 const TURN_ENTRIES = 4096;
 
+const BLANK_ITEM = withoutValue({ createRevision: 0, revision: 0, version: 0 });
+
 /** A batch of index entries, and the key at which to resume. */
 interface Found {
   readonly keys: Key[];
@@ -32,11 +36,15 @@ interface Found {
   next: Key | undefined;
 }
 
-interface BatchOptions {
+interface BatchOptions extends Pick<PageQuery, 'detailOf'> {
   readonly limit: number;
   readonly maxBytes: number;
   /** Called for each key whose version at the revision is a tombstone. */
   readonly onDeleted?: ((key: Key, revision: number) => void) | undefined;
+}
+
+function whole(): Detail {
+  return 'item';
 }
 
 /** Whether the key existed at the revision, or `undefined` if that requires reading its records. */
@@ -55,7 +63,7 @@ function candidates(
   { end, start }: KeyRange,
   revision: number,
   limit: number,
-  { maxBytes = Number.POSITIVE_INFINITY, onDeleted }: Partial<BatchOptions> = {},
+  { detailOf = whole, maxBytes = Number.POSITIVE_INFINITY, onDeleted }: Partial<BatchOptions> = {},
 ): Found {
   const found: Found = { keys: [], entries: [], next: undefined };
   let seen = 0;
@@ -66,7 +74,7 @@ function candidates(
     else if (existedAt(entry, revision) !== false) {
       found.keys.push(key);
       found.entries.push(entry);
-      bytes += entry.valueBytes;
+      if (detailOf(key) === 'item') bytes += entry.valueBytes;
     } else if (entry.revision <= revision) onDeleted?.(key, entry.revision);
     return found.next === undefined;
   });
@@ -93,19 +101,62 @@ export function* itemsAt(
   return { records, next: keys[versions.length] ?? next };
 }
 
+/** A candidate's item at the revision, or `undefined` if that requires reading its records. */
+function fromIndex(entry: IndexEntry, revision: number, detail: Detail): Item | undefined {
+  if (detail === 'name') return existedAt(entry, revision) === true ? BLANK_ITEM : undefined;
+  return detail === 'facts' && entry.revision <= revision ? withoutValue(entry) : undefined;
+}
+
+function reduced(item: Item, detail: Detail): Item {
+  if (detail === 'item') return item;
+  return detail === 'name' ? BLANK_ITEM : withoutValue(item, '');
+}
+
+/** Like `itemsAt`, but reads only the records that `detailOf` requires. */
+function* entriesAt(
+  contents: Contents,
+  range: KeyRange,
+  revision: number,
+  limits: BatchOptions,
+): Task<{ readonly found: readonly PageEntry[]; readonly next: Key | undefined }> {
+  const { detailOf = whole } = limits;
+  const limit = Math.min(limits.limit, detailOf === whole ? BATCH_RECORDS : TURN_ENTRIES);
+  const { entries, keys, next } = candidates(contents, range, revision, limit, limits);
+  const known = entries.map((entry, at) =>
+    fromIndex(entry, revision, detailOf(keys[at] ?? missing('the key of an entry'))),
+  );
+  const unknown = entries.filter((_, at) => known[at] === undefined);
+  const versions = (yield* contents.reader.versionsAt(unknown, revision)).toReversed();
+  const found: PageEntry[] = [];
+  for (const [at, key] of keys.entries()) {
+    let item = known[at];
+    if (item === undefined) {
+      if (versions.length === 0) return { found, next: key };
+      const read = versions.pop()?.item;
+      item = read && reduced(read, detailOf(key));
+    }
+    if (item !== undefined) found.push({ key, item });
+  }
+  return { found, next };
+}
+
 export function* readPage(contents: Contents, query: PageQuery): Task<Page | 'compacted'> {
-  const { end = END_OF_KEYS, limit, maxBytes, revision } = query;
+  const { detailOf, end = END_OF_KEYS, limit, maxBytes, revision } = query;
   const entries: PageEntry[] = [];
   let bytes = 0;
   for (let { start } = query; revision >= contents.history.oldestRevision; yield NEXT_TURN) {
-    const left = { limit: limit + 1 - entries.length, maxBytes: Math.max(0, maxBytes - bytes) };
-    const { next, records } = yield* itemsAt(contents, { start, end }, revision, left);
-    for (const { item, key } of records) {
-      if (item === undefined) continue;
+    const left = {
+      limit: limit + 1 - entries.length,
+      maxBytes: Math.max(0, maxBytes - bytes),
+      detailOf,
+    };
+    const { found, next } = yield* entriesAt(contents, { start, end }, revision, left);
+    for (const entry of found) {
+      const { item, key } = entry;
       bytes += key.length + item.value.length;
       const hasRoom = entries.length < limit && (bytes <= maxBytes || entries.length === 0);
       if (!hasRoom) return { type: 'page', entries, next: key };
-      entries.push({ key, item });
+      entries.push(entry);
     }
     if (next === undefined) return { type: 'page', entries, next };
     start = next;

@@ -235,6 +235,12 @@ export interface KeysQuery extends KeyRange {
 
 export type KeysDone = (error: Error | undefined, keys: readonly Key[]) => void;
 
+/**
+ * How much of an item a page has. `facts` leaves the value and the content type empty, and `name`
+ * leaves the whole item blank. Both come from the index, unless the key has changed since.
+ */
+export type Detail = 'item' | 'facts' | 'name';
+
 /** A query for one page of items in key order, at the current or an earlier revision. */
 export interface PageQuery {
   /** Start of the key range, inclusive. */
@@ -245,6 +251,8 @@ export interface PageQuery {
   readonly limit: number;
   /** Limits the size of keys and values. The first item is returned whatever its size. */
   readonly maxBytes: number;
+  /** Without it, all items are whole. */
+  readonly detailOf?: ((key: Key) => Detail) | undefined;
 }
 
 export interface PageEntry {

@@ -1,5 +1,6 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { Incoming, Outgoing } from '../../../src/etcd/protocol/messages.ts';
+import { RecordReader } from '../../../src/storage/engine/record-reader.ts';
 import { bytes, type Request, type ServedPort, servePort, text } from '../served-port.ts';
 
 const ALL = { key: bytes('\0'), range_end: bytes('\0') };
@@ -36,6 +37,22 @@ describe('Range', () => {
     expect(header?.cluster_id).toBeGreaterThan(0);
     expect(header?.raft_term).toBeGreaterThan(0);
     expect((await write('a')).header?.revision).toBe(2);
+  });
+
+  test('`keys_only` reads a record only for a key that has changed since', async () => {
+    const { ask } = await withKeys();
+    const reads = vi.spyOn(RecordReader.prototype, 'fromMemory');
+    onTestFinished(() => reads.mockRestore());
+    const facts = async (more: Request<'Range'>) =>
+      (await ask('Range', { ...ALL, keys_only: true, ...more })).kvs.map(
+        (kv) =>
+          `${text(kv.key)}=${text(kv.value)} ${kv.create_revision} ${kv.mod_revision} ${kv.version}`,
+      );
+    expect(await facts({})).toEqual(['a= 3 3 1', 'b= 2 5 2', 'c= 4 4 1']);
+    expect(await facts({ min_mod_revision: 5 })).toEqual(['b= 2 5 2']);
+    expect(reads).not.toHaveBeenCalled();
+    expect(await facts({ revision: 3 })).toEqual(['a= 3 3 1', 'b= 2 2 1']);
+    expect(reads).toHaveBeenCalledTimes(2);
   });
 
   test('gives the same alone, in a Txn that reads and in one that writes', async () => {

@@ -3,6 +3,7 @@ import type { CommandAnswer } from '../../../../src/kv/answer.ts';
 import { HASH_BYTES, type IdempotencyKey } from '../../../../src/kv/idempotency.ts';
 import type { Condition, Operation } from '../../../../src/kv/operation.ts';
 import type { WriteOutcome } from '../../../../src/replica/outcomes.ts';
+import type { Detail } from '../../../../src/storage/state/state.ts';
 import type { Choices } from '../choices.ts';
 import { Random } from '../random.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
@@ -244,8 +245,14 @@ export class Client {
       maxBytes: isPart ? PAGE_BYTES : MANY * PAGE_BYTES,
     };
     calls.page(at, seen, query);
+    // Once more as a list of names or of folders reads it: the detail differs from key to key.
+    const detailOf = (key: string): Detail =>
+      DETAILS[(request.seed + key.charCodeAt(key.length - 1)) % DETAILS.length] ?? 'item';
+    calls.page(at, seen, { detailOf, ...query });
   }
 }
+
+const DETAILS: readonly Detail[] = ['name', 'facts', 'name', 'facts', 'item'];
 
 function isPatient({ kind, seed }: ClientRequest, at: SimulatedReplica): boolean {
   return seed % PATIENT_EVERY === 0 && kind !== 'localRead' && hasReplica(at);

@@ -7,7 +7,7 @@ import type { Item } from '../../../../src/kv/item.ts';
 import type { ReplicaId } from '../../../../src/paxos/ballot.ts';
 import type { Slot } from '../../../../src/paxos/command.ts';
 import type { Granted, WriteOutcome } from '../../../../src/replica/outcomes.ts';
-import type { Page, PageQuery, StoreReader } from '../../../../src/storage/state/state.ts';
+import type { Detail, Page, PageQuery, StoreReader } from '../../../../src/storage/state/state.ts';
 import type { Ghost } from '../ghost/ghost.ts';
 import { violate } from '../ghost/invariant.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -92,7 +92,7 @@ export class Reads {
     let bytes = 0;
     let count = 0;
     for (const key of keys) {
-      const item = model.itemAt(key, query.revision);
+      const item = shownOf(model.itemAt(key, query.revision), query.detailOf?.(key));
       bytes += key.length + (item?.value.length ?? 0);
       if (count >= query.limit || (bytes > query.maxBytes && count > 0)) break;
       const entry = page.entries[count];
@@ -103,6 +103,13 @@ export class Reads {
     if (page.entries.length === count && page.next === keys[count]) return;
     violate('I15: a page shows the state at its revision', `${text}, ${count} items`);
   }
+}
+
+function shownOf(item: Item | undefined, detail: Detail = 'item'): Item | undefined {
+  if (item === undefined || detail === 'item') return item;
+  const empty = { value: new Uint8Array(), contentType: '' };
+  if (detail === 'facts') return { ...item, ...empty };
+  return { createRevision: 0, revision: 0, version: 0, ...empty };
 }
 
 /** When clients first learnt of a revision. */
