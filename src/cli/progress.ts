@@ -64,6 +64,7 @@ export function keyCount(keys: number): string {
 }
 
 export function amount(number: number, unit: string): string {
-  if (unit !== 'bytes') return `${Math.round(number).toLocaleString('en')} ${unit}`;
-  return sizeText(number, 1000);
+  if (unit === 'bytes') return sizeText(number, 1000);
+  // `toLocaleString` would load the data of locales, which slows a short command.
+  return `${String(Math.round(number)).replaceAll(/\B(?=(\d{3})+$)/g, ',')} ${unit}`;
 }

@@ -23,6 +23,7 @@ import {
 import { restoreBackup, type RestoreOptions as Restoring } from '../../recovery/restore-backup.ts';
 import { checkChecksum, type CheckedBackup, withBackup } from '../../recovery/backup-streams.ts';
 import { Output } from '../output.ts';
+import { amount } from '../progress.ts';
 import { backupFailure } from './failures.ts';
 import { dataWarnings, loadNewMember, NEXT_STEP, warningsOn } from './new-member.ts';
 import { revisionText, type RestoreFlags, sourceOptions, withProgress } from './source-options.ts';
@@ -49,7 +50,7 @@ export async function restore(options: RestoreOptions, settings: ConfigSources):
   const made = await restoreReplicas(file, options, own);
   const { head, keys, membership, moment, revision } = made;
   process.stdout.write(
-    `restored ${keys.toLocaleString('en')} keys as of slot ${head.slot} of cluster ${head.clusterId}, epoch ${head.epoch}, ` +
+    `restored ${amount(keys, 'keys')} as of slot ${head.slot} of cluster ${head.clusterId}, epoch ${head.epoch}, ` +
       `into ${own.dataDir}\nnew cluster ${membership.clusterId}, epoch ${membership.epoch}: only replica ${own.replicaId}; ` +
       `its revisions start above ${revision}\nits data is that of ${moment}\n${NEXT_STEP}\n`,
   );

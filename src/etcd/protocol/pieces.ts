@@ -15,7 +15,8 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** A unit of incremental encoding: one field of a message, or a slice of a repeated field. */
 type Part =
-  | { readonly type: 'whole'; readonly fields: Fields }
+  /** `isSlight` if its bytes add little to the memory that its elements take. */
+  | { readonly type: 'whole'; readonly fields: Fields; readonly isSlight: boolean }
   /** A large `bytes` field, which is not copied. */
   | { readonly type: 'bytes'; readonly bytes: Uint8Array }
   /** A nested message that is itself too large to encode in one chunk. */
@@ -25,6 +26,8 @@ type Part =
 export const PIECE_BYTES = 128 * 1024;
 /** The size of a long list is estimated from a sample of this many elements. */
 const WEIGHED_ELEMENTS = 4096;
+/** Elements with at most this much data on average, such as keys without values, are slight. */
+const SLIGHT_BYTES = ENTRY_BYTES / 8;
 const LENGTH_DELIMITED = 2;
 /** Bytes to base64-encode at a time. A multiple of 3, so that the slices need no padding. */
 const BASE64_SLICE_BYTES = 96 * 1024;
@@ -40,7 +43,10 @@ export function memoryOfMessage(value: unknown, enoughBytes = Infinity): number 
     for (let at = 0; at < value.length && bytes <= enoughBytes; at += stride)
       bytes += stride * memoryOfMessage(value[at], enoughBytes - bytes);
   } else if (isFields(value)) {
-    for (const name in value) bytes += memoryOfMessage(value[name], enoughBytes - bytes);
+    for (const name in value) {
+      const field = value[name];
+      if (typeof field === 'object') bytes += memoryOfMessage(field, enoughBytes - bytes);
+    }
   }
   return bytes;
 }
@@ -70,8 +76,10 @@ function* measure(
   for (const [fieldName, field] of fieldsOf(name)) {
     for (const part of partsOf(fieldName, field, message[fieldName])) {
       if (part.type === 'whole') {
-        makers.push(() => encode(part.fields));
-        length += lengthOf(part.fields);
+        // Measuring costs as much as encoding, so keep the bytes if they are few.
+        const kept = part.isSlight ? encode(part.fields) : undefined;
+        makers.push(() => kept ?? encode(part.fields));
+        length += kept?.length ?? lengthOf(part.fields);
         yield;
         continue;
       }
@@ -123,16 +131,17 @@ function* base64Pieces({ buffer, byteOffset, length }: Uint8Array): Pieces {
 function* partsOf(fieldName: string, [, type, rule]: Field, value: unknown): Generator<Part> {
   if (value === undefined || value === null) return;
   const elements: readonly unknown[] = Array.isArray(value) ? value : [value];
-  const whole = (from: number, to: number): Part => ({
-    type: 'whole',
-    fields: { [fieldName]: rule === 'repeated' ? elements.slice(from, to) : value },
-  });
   let from = 0;
   let bytes = 0;
+  const whole = (to: number): Part => ({
+    type: 'whole',
+    fields: { [fieldName]: rule === 'repeated' ? elements.slice(from, to) : value },
+    isSlight: bytes <= (ENTRY_BYTES + SLIGHT_BYTES) * (to - from),
+  });
   for (const [at, element] of elements.entries()) {
     const more = ENTRY_BYTES + memoryOfMessage(element, PIECE_BYTES);
     if (at > from && bytes + more > PIECE_BYTES) {
-      yield whole(from, at);
+      yield whole(at);
       [from, bytes] = [at, 0];
     }
     const alone = more > PIECE_BYTES ? largePartOf(type, element) : undefined;
@@ -142,7 +151,7 @@ function* partsOf(fieldName: string, [, type, rule]: Field, value: unknown): Gen
       from = at + 1;
     }
   }
-  if (from < elements.length) yield whole(from, elements.length);
+  if (from < elements.length) yield whole(elements.length);
 }
 
 function largePartOf(type: string, value: unknown): Part | undefined {
