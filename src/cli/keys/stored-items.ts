@@ -40,13 +40,16 @@ export async function absenceGuards(
   session: Session,
   keys64: readonly string[],
 ): Promise<readonly JsonObject[]> {
-  const absent = (key64: string): JsonObject => ({ key64, revision: 0 });
   const keys = keys64.map((key) => Buffer.from(key, 'base64url'));
   const start = keys.reduce((least, key) => (key.compare(least) < 0 ? key : least));
   const end = keys.reduce((most, key) => (key.compare(most) > 0 ? key : most));
   if (start === end || !(await isEmpty(session, { start, end }))) return keys64.map(absent);
   const end64 = end.toString('base64url');
   return [{ start64: start.toString('base64url'), end64, exists: false }, absent(end64)];
+}
+
+function absent(key64: string): JsonObject {
+  return { key64, revision: 0 };
 }
 
 /** False also if the token may not read the whole range, which a guard would need. */

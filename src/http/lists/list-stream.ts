@@ -61,6 +61,7 @@ class ListStream {
     const { end, filter, keysOnly, revision, start } = this.#list;
     const { caller, context, response } = this.#exchange;
     caller.needsReadable({ start, end });
+    const detail = detailForNames(filter === undefined ? {} : { filter });
     const keptIn = context.unsent.shareOf(response);
     scanOf(this.#exchange, { rules: caller.rules }).walk(
       {
@@ -68,7 +69,7 @@ class ListStream {
         end,
         revision,
         keptIn,
-        detailOf: keysOnly ? () => detailForNames({ filter }) : undefined,
+        detailOf: keysOnly ? () => detail : undefined,
         pageLimit: () => (filter === undefined ? this.#left : Infinity),
         take: (page) => this.#write(page),
         afterPage: (resume) => {
