@@ -116,7 +116,7 @@ export class Call<Response = never> implements Requester {
 
   get patienceMs(): number {
     // Without a leader, waiting longer than usual would only keep the client from another replica.
-    return this.port.isLongLeaderless ? 0 : Math.min(PATIENCE_MS, this.timeLeftMs);
+    return this.port.isLongLeaderless() ? 0 : Math.min(PATIENCE_MS, this.timeLeftMs);
   }
 
   get span(): Requester['span'] {

@@ -49,7 +49,7 @@ export class PortContext {
   readonly inFlight: InFlight;
   readonly queueOrders = new QueueOrders();
   isClosing = false;
-  /** When a look first missed the leader, or when the port was opened if none has found one. */
+  /** Infinite while there is a leader. Until the first one, when the port was opened. */
   #leaderlessSinceMs: number;
   hasSeenLeader: boolean;
   #clusterId = '';
@@ -67,18 +67,20 @@ export class PortContext {
     this.hasSeenLeader = replica.leader() !== undefined;
   }
 
-  /** In a rest the last look can be long ago, so a leader counts until a look misses it. */
-  lookForLeader(nowMs: number): void {
-    if (this.#leaderlessSinceMs === Infinity) this.#leaderlessSinceMs = nowMs;
-    if (this.replica.leader() === undefined) return;
-    this.#leaderlessSinceMs = Infinity;
-    this.hasSeenLeader = true;
-  }
-
-  /** Whether the replica has had no leader for longer than an election takes. */
-  get isLongLeaderless(): boolean {
+  /**
+   * Whether the replica has had no leader for longer than an election takes. That time begins with
+   * the first call that finds none, because in a rest the call before it can be long ago.
+   */
+  isLongLeaderless(): boolean {
+    if (this.replica.leader() !== undefined) {
+      this.#leaderlessSinceMs = Infinity;
+      this.hasSeenLeader = true;
+      return false;
+    }
+    const nowMs = this.clock.nowMs();
+    this.#leaderlessSinceMs = Math.min(this.#leaderlessSinceMs, nowMs);
     const extraMs = LEADERLESS_TIMEOUTS * (this.replica.briefStatus()?.extraTimeoutMs ?? 0);
-    return this.clock.nowMs() - this.#leaderlessSinceMs >= this.limits.leaderlessMs + extraMs;
+    return nowMs - this.#leaderlessSinceMs >= this.limits.leaderlessMs + extraMs;
   }
 
   /** The highest leader ballot round seen so far, reported to clients as the Raft term. */

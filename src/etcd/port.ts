@@ -132,8 +132,7 @@ export class EtcdPort {
   #tick(): void {
     const { clock, replica } = this.#port;
     const nowMs = clock.nowMs();
-    this.#port.lookForLeader(nowMs);
-    if (this.#port.isLongLeaderless) {
+    if (this.#port.isLongLeaderless()) {
       this.#endLongLived(FAILURES.noLeader, (call) => call.needsLeader);
     } else if (this.#port.api.outage.isOn && replica.leader() !== undefined) {
       this.#endLongLived(FAILURES.timedOut, (call) => call.needsLeader);

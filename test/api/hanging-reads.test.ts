@@ -100,11 +100,11 @@ test('a get that has waited shows the item of the revision that it names', async
   const disk = hangReads();
   const range = cold.ask('Range', RANGE);
   await until(() => cold.replica.replica?.waiting.reads === 1 && disk.held.length > 0);
-  const written = await cold.put('key', 'new');
+  const written = await cold.put('key', 'v2');
   await until(() => cold.replica.revision === written.header?.revision);
   disk.resume();
   const { header, kvs } = await range;
-  expect([header?.revision, text(kvs[0]?.value)]).toEqual([written.header?.revision, 'new']);
+  expect([header?.revision, text(kvs[0]?.value)]).toEqual([written.header?.revision, 'v2']);
 });
 
 test('a get ends at its deadline', async () => {

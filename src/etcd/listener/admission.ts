@@ -191,7 +191,7 @@ function refusalOf(
   if (replica.isRemoved()) return FAILURES.removed;
   // Tolerate a short time without a leader: the Go client reopens a stream as soon as its member
   // dies, which is exactly when the others hold an election.
-  const lacksLeader = needsLeader && status.leaderRound === undefined && port.isLongLeaderless;
+  const lacksLeader = needsLeader && status.leaderRound === undefined && port.isLongLeaderless();
   return lacksLeader ? FAILURES.noLeader : undefined;
 }
 

@@ -31,5 +31,5 @@ export function toldFailure(port: PortContext, head: CallHead, failure: Failure)
   // During startup, "no leader" would make clients abandon their watches, so return a retryable
   // error. etcd avoids this by listening only once it has joined its cluster.
   if (!port.hasSeenLeader || port.replica.briefStatus() === undefined) return FAILURES.starting;
-  return head.needsLeader && port.isLongLeaderless ? failure : FAILURES.timedOut;
+  return head.needsLeader && port.isLongLeaderless() ? failure : FAILURES.timedOut;
 }

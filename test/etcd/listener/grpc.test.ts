@@ -170,6 +170,12 @@ test('clients that cancel their calls as they say goodbye leave no connection be
   }
 });
 
+/** Waits for the port's next periodic check, from which it counts the time without a leader. */
+async function missesLeader({ outage }: Awaited<ReturnType<typeof servePort>>): Promise<void> {
+  const asked = vi.spyOn(outage, 'isOn', 'get');
+  await expect.poll(() => asked, { timeout: 30_000 }).toHaveBeenCalled();
+}
+
 test('a stream ends at its deadline, and without a leader only if it needs one', async () => {
   const port = await servePort();
   const session = sessionTo(port.url);
@@ -185,6 +191,7 @@ test('a stream ends at its deadline, and without a leader only if it needs one',
   ];
   await watch({});
   port.isolate();
+  await missesLeader(port);
   port.time.ms += 1001;
   expect(await needy.status).toBe('14 etcdserver: no leader');
   expect(await timed.status).toBe('4 context deadline exceeded');
@@ -198,8 +205,7 @@ test('a watch that needs a leader ends with "no leader", even if an outage is no
   await once(stream.end(WATCH), 'data');
   port.isolate();
   while (!port.outage.isOn) port.outage.check();
-  const asked = vi.spyOn(port.outage, 'isOn', 'get');
-  await expect.poll(() => asked, { timeout: 30_000 }).toHaveBeenCalled();
+  await missesLeader(port);
   port.time.ms += 1001;
   expect(await status).toBe('14 etcdserver: no leader');
 });
