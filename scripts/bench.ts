@@ -22,6 +22,7 @@ import { measureIdle } from './bench/idle.ts';
 import { measureInputs } from './bench/input-growth.ts';
 import { hasFailed, measureTurns } from './bench/long-turns.ts';
 import { measureManyKeys } from './bench/many-keys.ts';
+import { measureMemory, type Memory, memoryOf } from './bench/memory.ts';
 import { type BenchOptions, type Measure, parseOptions } from './bench/options.ts';
 import { measurePaging } from './bench/paging.ts';
 import { publish } from './bench/performance-page.ts';
@@ -34,8 +35,7 @@ import { type Contestant, fillStore, runRounds } from './bench/rounds.ts';
 import { type Line, linesNamed, type Store, storeOf } from './bench/rows.ts';
 import { expectGroupsWork } from './bench/scheduling-groups.ts';
 import { startSynod } from './bench/synod.ts';
-import { leaderMiB, type System, SYSTEM_NAMES } from './bench/system.ts';
-import type { Memory } from './bench/targets.ts';
+import { type System, SYSTEM_NAMES } from './bench/system.ts';
 import { warmUp } from './bench/warm-up.ts';
 import { measureStream, measureWatchers } from './bench/watchers.ts';
 import { isWidthFailed } from './bench/width/width-table.ts';
@@ -47,6 +47,8 @@ const REPLICAS = 3;
 const SHORT_HISTORY = { limits: { historyBytes: 16 * 1024 * 1024 } };
 /** Two segments. A slow machine would need most of the run to fill the default. */
 const REWRITE_HISTORY = { limits: { historyBytes: 128 * 1024 * 1024 } };
+
+type Settings = Partial<typeof SHORT_HISTORY>;
 
 class Bench {
   readonly #options: BenchOptions;
@@ -82,6 +84,7 @@ class Bench {
         this.#rounds(contestants, linesOn(name)),
       );
     }
+    if (this.#wants('memory') && this.#options.against === undefined) await this.#memory();
     if (this.#wants('datascale')) await this.#check('datascale');
     if (this.#wants('perf')) await this.#check('perf');
     if (this.#wants('failover')) await this.#failovers();
@@ -118,11 +121,11 @@ class Bench {
     const [options, report] = [this.#options, this.#report];
     await this.#withClusters('usual', storeOf('usual', options), async (contestants) => {
       const systems = contestants.map(({ system }) => system);
-      await this.#noteMemory(systems, 'loaded');
+      await this.#noteMemory(contestants, 'loaded');
       if (this.#wants('idle')) report.idle = await measureIdle(systems, options);
       if (this.#wants('paging')) report.paging = await measurePaging(systems, options);
       await this.#rounds(contestants, lines);
-      if (lines.length > 0) await this.#noteMemory(systems, 'after the rounds');
+      if (lines.length > 0) await this.#noteMemory(contestants, 'after the rounds');
       // Synod comes last, because a restarted replica goes on scrubbing after it is ready.
       for (const system of systems.toReversed()) {
         if (this.#wants('restart')) report.restarts.unshift(await timeFollowerRestarts(system));
@@ -132,10 +135,16 @@ class Bench {
     });
   }
 
-  async #noteMemory(systems: readonly System[], when: Memory['when']): Promise<void> {
-    for (const system of this.#options.against === undefined ? systems : []) {
-      this.#report.memory.push({ system: system.name, when, leaderMiB: await leaderMiB(system) });
-    }
+  async #noteMemory(contestants: readonly Contestant[], when: Memory['when']): Promise<void> {
+    if (this.#options.against !== undefined) return;
+    this.#report.memory.push(...(await memoryOf(contestants, when)));
+  }
+
+  async #memory(): Promise<void> {
+    const measure = async (contestants: readonly Contestant[]): Promise<void> => {
+      this.#report.memory.push(...(await measureMemory(contestants)));
+    };
+    await this.#withClusters('memory', storeOf('usual', this.#options), measure, {});
   }
 
   async #rounds(contestants: readonly Contestant[], lines: readonly Line[]): Promise<void> {
@@ -153,17 +162,18 @@ class Bench {
     name: string,
     data: Store,
     work: (contestants: readonly Contestant[]) => Promise<void>,
+    settings: Settings = SHORT_HISTORY,
   ): Promise<void> {
     const { against, quotas } = this.#options;
     const directory = join(this.#directory, name);
     const contestants: Contestant[] = [];
     if (this.#has('synod')) {
-      const synod = await filledSynod('Synod', directory, data);
+      const synod = await filledSynod('Synod', directory, data, settings);
       if (quotas !== undefined) await setQuotas(synod, quotas);
       contestants.push(synod);
     }
     if (against !== undefined) {
-      const other = await filledSynod('other build', directory, data, against);
+      const other = await filledSynod('other build', directory, data, settings, against);
       contestants.push({ ...other, isRival: true });
     } else if (this.#has('etcd')) {
       const system = await startEtcd(data.replicas, join(directory, 'etcd'));
@@ -338,13 +348,14 @@ async function filledSynod(
   label: string,
   parent: string,
   data: Store,
+  settings: Settings = SHORT_HISTORY,
   checkout = '.',
 ): Promise<Contestant> {
   const system = await startSynod({
     replicas: data.replicas,
     directory: join(parent, label.replace(' ', '-')),
     main: join(checkout, 'dist/src/main.js'),
-    settings: SHORT_HISTORY,
+    settings,
   });
   const contestant = { label, isRival: false, system, data };
   await fillStore(contestant);

@@ -20,6 +20,7 @@ const MEASURES = [
   'distance',
   'wear',
   'load',
+  'memory',
   'idle',
   'restart',
   'restart-all',
@@ -46,6 +47,7 @@ const USUAL_MEASURES = [
   'zones',
   'distance',
   'load',
+  'memory',
   'idle',
   'restart',
   'datascale',
@@ -139,6 +141,7 @@ const EPILOGUE = `Measures:
   distance      latency with delayed links between three and five replicas, and with read leases
   wear          what a quiet replica writes to the block device of --directory
   load          peak throughput, and the leader's memory
+  memory        the leader's memory with the default history
   idle          CPU time and wake-ups of three replicas without clients
   restart       a follower, restarted after SIGKILL
   restart-all   all replicas, restarted after SIGKILL

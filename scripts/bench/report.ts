@@ -18,12 +18,13 @@ import { loadText } from './load-table.ts';
 import { type LongTurn, turnsText } from './long-turns.ts';
 import { manyKeysText } from './many-keys.ts';
 import { table } from './markdown.ts';
+import { memoryTable } from './memory.ts';
 import type { BenchOptions } from './options.ts';
 import { type Paging, pagingText } from './paging.ts';
 import type { RestartTimes } from './restart.ts';
 import { type ArchiveCost, archiveText } from './archive.ts';
 import { resumedText } from './resumed-watches.ts';
-import { judge, type Measured, type Memory } from './targets.ts';
+import { judge, type Measured } from './targets.ts';
 import { type Delivery, type Streamed, watchersText } from './watchers.ts';
 import { type WidthRow, widthText } from './width/width-table.ts';
 
@@ -103,20 +104,6 @@ function ifMeasured<Result>(
 ): string {
   const isEmpty = Array.isArray(result) && result.length === 0;
   return result === undefined || isEmpty ? '' : textOf(result);
-}
-
-const MEMORY_LABELS = { loaded: 'loaded', 'after the rounds': 'after peak throughput' } as const;
-
-function memoryTable(memory: readonly Memory[]): string {
-  const rows = (['loaded', 'after the rounds'] as const).flatMap((when) => {
-    const of = (system: Memory['system']): number =>
-      memory.find((one) => one.when === when && one.system === system)?.leaderMiB ?? Number.NaN;
-    const [synod, etcd] = [of('synod'), of('etcd')];
-    if (Number.isNaN(synod) && Number.isNaN(etcd)) return [];
-    const sizes = [synod, etcd].map((mib) => `${mib.toFixed(0)} MiB`);
-    return [[MEMORY_LABELS[when], ...sizes, `${(synod / etcd).toFixed(2)}x`]];
-  });
-  return table(["leader's resident memory", 'Synod', 'etcd', 'ratio'], rows);
 }
 
 function idleTable(costs: readonly IdleCost[]): string {

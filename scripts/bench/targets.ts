@@ -6,17 +6,12 @@ import type { FailoverTimes } from './failover.ts';
 import { idleCostsOf, type IdleCost, idleWakeUpsOf } from './idle.ts';
 import { median } from './latency.ts';
 import type { ManyKeys } from './many-keys.ts';
+import type { Memory } from './memory.ts';
 import type { Api } from './requests.ts';
 import type { RestartTimes } from './restart.ts';
 import { etcdMsOf, type Resumed } from './resumed-watches.ts';
 import { ratiosOf, type Sample, samplesOf } from './rounds.ts';
 import type { System } from './system.ts';
-
-export interface Memory {
-  readonly system: System['name'];
-  readonly when: 'loaded' | 'after the rounds';
-  readonly leaderMiB: number;
-}
 
 /** The part of a report that has targets. */
 export interface Measured {

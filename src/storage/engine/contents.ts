@@ -161,16 +161,20 @@ export class Contents {
     this.index.set(key, entry);
     this.#count(key, entry, 1);
     if (before !== undefined) this.#count(key, before, -1);
-    // Cache clients' new values, and system records, which must sometimes be read synchronously. Do
-    // not cache stored responses: only retries read them, and they would evict the rest.
-    const isWanted = isSystemKey(key)
-      ? !key.startsWith(GENERATION_RECORDS.start)
-      : ((role & CHANGE) !== 0 && this.reader.cachesWrites) ||
-        (before !== undefined && this.#cache.has(before.offset));
-    if (isWanted && !entry.isDeleted && length <= CACHED_BYTES) {
+    if (!entry.isDeleted && length <= CACHED_BYTES && this.#isWanted(key, role, length, before)) {
       this.#cache.add(offset, bytes.subarray(at, at + length), before?.offset);
     }
     return record;
+  }
+
+  /**
+   * Whether to cache a new record: a client's value, or a system record, which must sometimes be
+   * read synchronously. Only retries read stored responses, which would evict the rest.
+   */
+  #isWanted(key: Key, role: number, length: number, before: IndexEntry | undefined): boolean {
+    if (isSystemKey(key)) return !key.startsWith(GENERATION_RECORDS.start);
+    if (before !== undefined && this.#cache.has(before.offset)) return true;
+    return (role & CHANGE) !== 0 && this.reader.admitsWrite(length);
   }
 
   #count(key: Key, entry: IndexEntry, sign: 1 | -1): void {

@@ -16,18 +16,22 @@ export const BATCH_BYTES = 1024 * 1024;
 /** Links to older versions to follow per event loop turn. */
 const TURN_STEPS = 4;
 
-/** Fraction of the record cache that writes may fill until the first cache miss on a read. */
-const UNREAD_SHARE = 0.2;
+/** Fraction of the record cache that writes may fill before any read has missed it. */
+const UNREAD_SHARE = 1 / 64;
+/** Each byte that a read fetches from the disk lets writes fill this many more. */
+const WRITTEN_PER_MISSED = 64;
 
 /** Reads records through the cache. Each result is verified and has its own copy of the bytes. */
 export class RecordReader {
   readonly #segments: Segments;
   readonly #cache: RecordCache;
-  #hasRead = false;
+  /** How many more bytes of new values may enter the cache before anybody has read them. */
+  #unreadBytes: number;
 
   constructor(segments: Segments, cache: RecordCache) {
     this.#segments = segments;
     this.#cache = cache;
+    this.#unreadBytes = UNREAD_SHARE * cache.capacityBytes;
   }
 
   isInMemory({ offset }: Span): boolean {
@@ -35,11 +39,13 @@ export class RecordReader {
   }
 
   /**
-   * Whether to cache new values as they are written. Until the first cache miss, writes may fill
-   * only part of the cache, which saves memory on a replica that serves no reads.
+   * Decides whether to cache a new value as it is written. Only reads that miss make room for more,
+   * so values that nobody reads take little memory, and most of those that are read never miss.
    */
-  get cachesWrites(): boolean {
-    return this.#hasRead || this.#cache.usedShare < UNREAD_SHARE;
+  admitsWrite(length: number): boolean {
+    if (length > this.#unreadBytes) return false;
+    this.#unreadBytes -= length;
+    return true;
   }
 
   fromMemory(pointer: Pointer): StoredRecord | undefined {
@@ -59,7 +65,8 @@ export class RecordReader {
 
   #cached(pointer: Pointer, bytes: Buffer = missing('the bytes of a record')): StoredRecord {
     const record = recordOf(pointer, bytes, this.#segments.salt);
-    this.#hasRead = true;
+    const earned = this.#unreadBytes + WRITTEN_PER_MISSED * bytes.length;
+    this.#unreadBytes = Math.min(earned, this.#cache.capacityBytes);
     this.#cache.add(pointer.offset, bytes);
     return record;
   }

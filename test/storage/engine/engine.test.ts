@@ -81,18 +81,25 @@ describe('the engine', () => {
     expect(readNow).not.toHaveBeenCalled();
   });
 
-  it('caches new values in a part of the cache, and in all of it once a read has missed', async () => {
-    const store = await open(new MemoryDatabase(), { cacheBytes: 100_000 });
-    write(store, { first: 'old' });
-    write(store, numbered(30, 'x'.repeat(1_000)));
-    write(store, { first: 'new', late: 'old' });
-    await settle(store);
-    expect([store.isInMemory('first'), store.isInMemory('late')]).toEqual([true, false]);
-    expect(textOf(store.item('first')?.value)).toBe('new');
-    await called((done) => store.load(['late'], done));
-    write(store, { unread: 'new' });
-    await settle(store);
-    expect(store.isInMemory('unread')).toBe(true);
+  it('caches few values that nobody reads, and more for each read that has missed', async () => {
+    const store = await open(new MemoryDatabase(), { cacheBytes: 1_000_000 });
+    const values = numbered(500, 'x'.repeat(1_000));
+    const keys = Object.keys(values);
+    const cachedAfterWriting = async (): Promise<number> => {
+      write(store, values);
+      await settle(store);
+      return keys.filter((key) => store.isInMemory(key)).length;
+    };
+    const unread = await cachedAfterWriting();
+    expect(unread).toBeGreaterThan(10);
+    expect(unread).toBeLessThan(16);
+    expect(await cachedAfterWriting()).toBe(unread);
+    await called((done) =>
+      store.load(keys.filter((key) => !store.isInMemory(key)).slice(0, 1), done),
+    );
+    const earned = (await cachedAfterWriting()) - unread;
+    expect(earned).toBeGreaterThan(60);
+    expect(earned).toBeLessThan(70);
   });
 
   it('reads a whole revision, however many keys it changed', async () => {

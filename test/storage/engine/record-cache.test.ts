@@ -37,3 +37,20 @@ test('overwriting one key pushes no other out', () => {
   }
   expect([0, 998, 999].map((offset) => cache.has(offset))).toEqual([true, false, true]);
 });
+
+test.each([36, 311, 4_096])('the hash table grows, and loses no record of %i bytes', (step) => {
+  const cache = new RecordCache(160 * 1024 * 1024);
+  const spans = Array.from({ length: 20_000 }, (_, at) => ({ offset: step * at, length: 40 }));
+  expect(cache.tableBytes).toBeLessThan(1_000);
+  for (const { length, offset } of spans) cache.add(offset, recordAt(offset, length));
+  expect(cache.tableBytes / spans.length).toBeLessThan(200);
+  const kept = spans.filter((span) => cache.peek(span)?.equals(recordAt(span.offset, span.length)));
+  expect(kept.length).toBe(spans.length);
+});
+
+test('the hash table does not grow for records that the ring has dropped', () => {
+  const cache = new RecordCache(1024 * 1024);
+  const record = recordAt(0, 10_000);
+  for (let at = 0; at < 20_000; at += 1) cache.add(record.length * at, record);
+  expect(cache.tableBytes).toBeLessThan(20_000);
+});
