@@ -23,6 +23,8 @@ x-replica: &replica
   <<: *hardened
   restart: unless-stopped
   stop_grace_period: 15s
+  # On a busy machine, get more CPU time than other containers, which have 1024.
+  cpu_shares: 10240
   depends_on:
     secret:
       condition: service_completed_successfully
