@@ -11,6 +11,7 @@
  *   spare, and only one whose removal needs no checkpoint, which would take yet more space.
  */
 import { assert } from '../../runtime/assert.ts';
+import { oneAtATime } from '../../runtime/scratch.ts';
 import type { Contents } from './contents.ts';
 import type { DiskBudget } from './disk-budget.ts';
 import type { StoredRecord } from './record.ts';
@@ -41,6 +42,7 @@ export class Cleaner {
   readonly #contents: Contents;
   readonly #budget: DiskBudget;
   readonly #checkpoint: () => CheckpointStatus;
+  readonly #allocate = oneAtATime();
   /** The last segment whose cleaning overdrew the disk budget. Deleting it frees that space. */
   #borrower: Segment | undefined;
   /** The segment being cleaned, and the offset of its next record. */
@@ -78,7 +80,8 @@ export class Cleaner {
       assert(segment !== segments.open && this.#isOld(segment), 'C1: a cleaned segment is old');
       assert(offset < end, 'C3: a cleaned segment has no live items');
       const move = (record: StoredRecord): void => this.#move(record);
-      this.#cleaning.offset = yield* segments.scan(offset, end, Math.min(left, TURN_BYTES), move);
+      const bytes = Math.min(left, TURN_BYTES);
+      this.#cleaning.offset = yield* segments.scan(offset, end, bytes, move, this.#allocate);
       left -= this.#cleaning.offset - offset;
     }
   }
