@@ -57,7 +57,6 @@ export function bufferSizesOf({ memoryBytes }: Pick<Config['limits'], 'memoryByt
     listBytes: between(1, 4),
     openBytes: between(16, 64),
     unflushedBytes: between(8, 32),
-    writeBufferBytes: between(4, 4),
   };
 }
 

@@ -3,7 +3,6 @@
  * and the client port in this order, and closes them in reverse.
  */
 import { etcdAddressOf } from '../config/etcd-settings.ts';
-import { bufferSizesOf } from '../config/memory-limit.ts';
 import { LooseTimers } from '../runtime/loose-timers.ts';
 import { openHttpPorts } from './http-ports.ts';
 import { diskMarks, stopMsOf } from './limits.ts';
@@ -39,12 +38,7 @@ async function openReplica(options: ServerOptions): Promise<Server> {
     }
     // Lower the free-space threshold by the size of the ballast file, which may still be on disk.
     const minFreeBytes = limits.diskHardBytes - limits.diskReserveBytes;
-    const { writeBufferBytes } = bufferSizesOf(limits);
-    const directory = await openDataDirectory(dataDir, {
-      replicaId,
-      minFreeBytes,
-      writeBufferBytes,
-    });
+    const directory = await openDataDirectory(dataDir, { replicaId, minFreeBytes });
     opened.push(() => directory.close());
     const chores = new LooseTimers();
     const diskSpace = await openDiskMonitor(directory.path, {

@@ -49,7 +49,7 @@ test('the watch limit grows with the memory limit, unless it is given', () => {
 });
 
 test('with ample memory, each buffer has the default size of its part', () => {
-  const { writeBufferBytes: _, ...sizes } = bufferSizesOf({ memoryBytes: 2048 * MIB });
+  const sizes = bufferSizesOf({ memoryBytes: 2048 * MIB });
   const { core, unflushedBytes } = DEFAULT_REPLICA_LIMITS;
   const { limits } = configSchema.parse(REQUIRED);
   expect({

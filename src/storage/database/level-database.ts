@@ -58,7 +58,8 @@ type DamageOf = (cause: Error) => Error;
 
 const MIB = 1024 * 1024;
 
-const DEFAULT_WRITE_BUFFER_BYTES = 4 * MIB;
+/** The log's SSTables never overlap, and the state keeps little here, so more would save no work. */
+const WRITE_BUFFER_BYTES = 4 * MIB;
 const DEFAULT_BLOCK_BYTES = 4096;
 const DEFAULT_BLOCK_CACHE_BYTES = 8 * MIB;
 /** Limits on one iterator: bytes of keys and values read, and time open (for slow disks). */
@@ -118,7 +119,7 @@ async function openLevel(path: string, options: LevelOptions): Promise<ByteLevel
   const level: ByteLevel = new Level(path, {
     keyEncoding: 'view',
     valueEncoding: 'view',
-    writeBufferSize: options.writeBufferBytes ?? DEFAULT_WRITE_BUFFER_BYTES,
+    writeBufferSize: options.writeBufferBytes ?? staggeredBufferBytes(WRITE_BUFFER_BYTES),
     cacheSize: options.blockCacheBytes ?? DEFAULT_BLOCK_CACHE_BYTES,
     blockSize: options.blockBytes ?? DEFAULT_BLOCK_BYTES,
     compression: options.compression ?? true,

@@ -54,7 +54,7 @@ import { makeDurableDirectory } from '../../runtime/durable-directory.ts';
 import { refuseDecommissioned } from './decommission.ts';
 import { freeSpaceOf } from './free-space.ts';
 import { type GenesisStored, judgeGenesis } from './genesis-choice.ts';
-import { type LevelDatabase, staggeredBufferBytes } from '../database/level-database.ts';
+import type { LevelDatabase } from '../database/level-database.ts';
 import { openLog } from '../log/log-database.ts';
 import {
   beginIncarnation,
@@ -92,15 +92,8 @@ export interface DirectoryOptions {
   readonly isUnfinished?: boolean;
   /** If set, a partly downloaded snapshot is deleted when fewer bytes than this are free. */
   readonly minFreeBytes?: number;
-  /** Size of LevelDB's write buffer, for the log and for the state. */
-  readonly writeBufferBytes?: number;
 }
 
-/**
- * The state's memtable size. Keys arrive in any order, so every SSTable overlaps all others. With
- * LevelDB's default of 4 MiB, compaction took a third of a cluster's CPU time under puts.
- */
-const STATE_WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
 /**
  * LevelDB block size for the state. Larger blocks make compaction cheaper and barely slow reads,
  * since SSTables are memory-mapped. The cost is that `synod recover` loses more per damaged block.
@@ -127,7 +120,7 @@ export async function openDataDirectory(
   else refuseUnfinished(root);
   refuseDecommissioned(root);
   if (readIdentity(root, options.replicaId) === undefined) markBeginning(root);
-  const log = await openLog(root, options.writeBufferBytes);
+  const log = await openLog(root);
   try {
     const wasReading = isMarkedReading(root);
     // Write the `reading` marker first: LevelDB reads and compacts SSTables as soon as it opens.
@@ -137,7 +130,6 @@ export async function openDataDirectory(
     const mayFreeSpace = minFreeBytes > 0 && hasStagedState(root);
     tidyStates(root, mayFreeSpace && (await freeSpaceOf(root)()) < minFreeBytes);
     const states = await openStateDirectories(root, {
-      writeBufferBytes: staggeredBufferBytes(options.writeBufferBytes ?? STATE_WRITE_BUFFER_BYTES),
       blockBytes: STATE_BLOCK_BYTES,
       compression: false,
       ...(wasReading ? {} : { maxCheckedBytes: MAX_CHECKED_BYTES }),
@@ -194,7 +186,7 @@ function sizeOfState(root: string): number {
  */
 async function startNewIncarnation(
   root: string,
-  { replicaId, writeBufferBytes }: DirectoryOptions,
+  { replicaId }: DirectoryOptions,
   log: Database,
   states: StateDirectories,
 ): Promise<Database | undefined> {
@@ -206,7 +198,7 @@ async function startNewIncarnation(
   keepFormerLog(root, folder);
   await states.replaceByEmpty();
   // Create the log first, so that its directory entry is fsynced along with the other files.
-  const next = await openLog(root, writeBufferBytes);
+  const next = await openLog(root);
   try {
     beginIncarnation(root, { replicaId, incarnation }, membership);
     return next;

@@ -14,7 +14,7 @@ export const DELETE_RESERVE = 'reserve';
 /** Reserve file for the next startup. Kept on a full disk, so nothing else can take its space. */
 export const START_RESERVE = 'start-reserve';
 
-/** Disk space needed at startup, when LevelDB flushes up to two 16 MiB journals to SSTables. */
+/** Disk space for flushing two of LevelDB's journals at startup. Those of 0.8.0 have 16 MiB. */
 const START_BYTES = 32 * 1024 * 1024;
 const OWNER_ONLY = 0o600;
 const PIECE_BYTES = 1024 * 1024;

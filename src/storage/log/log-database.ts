@@ -7,7 +7,7 @@ import { isBeginning } from '../directory/directory-marks.ts';
 import { deleteLevelDatabase } from '../database/closed-database.ts';
 import type { Database, GetManyDone, ScanDone, WriteDone } from '../database/database.ts';
 import type { Files } from '../database/files.ts';
-import { openLevelDatabase, staggeredBufferBytes } from '../database/level-database.ts';
+import { openLevelDatabase } from '../database/level-database.ts';
 import { tidyStates } from '../state/state-directories.ts';
 import {
   DamagedRecordError,
@@ -16,34 +16,27 @@ import {
 } from '../database/storage-error.ts';
 
 /**
- * Memtable size of the acceptor's log. LevelDB's one background thread per process may spend
- * seconds compacting the state. The memtable must absorb log writes meanwhile, or voting stalls.
- */
-const WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
-
-/**
  * If LevelDB finds the log damaged, returns a stand-in that reports the damage for every operation.
  * The log is only deleted if its directory was still being created, because it holds no votes then.
  */
-export async function openLog(root: string, bufferBytes = WRITE_BUFFER_BYTES): Promise<Database> {
+export async function openLog(root: string): Promise<Database> {
   try {
-    const log = await open(root, bufferBytes);
+    const log = await open(root);
     if (!(log instanceof UnreadableDatabase) || !isBeginning(root)) return log;
     await deleteLevelDatabase(join(root, 'log'));
-    return await open(root, bufferBytes);
+    return await open(root);
   } catch (error) {
     // If the disk is full, delete unused state directories and retry. That is safe: LevelDB got its
     // lock before failing, so no other process is using the data directory.
     if (!isDiskFullError(error)) throw error;
     tidyStates(root, true);
-    return open(root, bufferBytes);
+    return open(root);
   }
 }
 
-async function open(root: string, bufferBytes: number): Promise<Database> {
+async function open(root: string): Promise<Database> {
   try {
     return await openLevelDatabase(join(root, 'log'), {
-      writeBufferBytes: staggeredBufferBytes(bufferBytes),
       compression: false,
       damageOf: (cause) => new DamagedRecordError('the database of the log', cause.message),
     });
