@@ -23,7 +23,6 @@ function contradictions(config: Config): readonly Contradiction[] {
     ...timingContradictions(config),
     ...leaseContradictions(config),
     ...diskContradictions(config),
-    ...snapshotContradictions(config),
   ];
 }
 
@@ -147,14 +146,4 @@ function diskContradictions({ limits }: Config): readonly Contradiction[] {
     found.push({ path: ['limits', 'diskReserveBytes'], message });
   }
   return found;
-}
-
-/**
- * Checks that the snapshot rate limit allows one chunk within two seconds. After that time, the
- * receiver abandons the chunk if the link was interrupted.
- */
-function snapshotContradictions({ limits }: Config): readonly Contradiction[] {
-  if (limits.snapshotChunkBytes <= 2 * limits.snapshotBytesPerSecond) return [];
-  const message = 'must be at least half of limits.snapshotChunkBytes';
-  return [{ path: ['limits', 'snapshotBytesPerSecond'], message }];
 }

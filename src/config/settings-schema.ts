@@ -350,8 +350,8 @@ const limitsSchema = z.strictObject({
     .int()
     .min(1)
     .max(4_194_304)
-    .default(262_144)
-    .describe('size of each chunk of a snapshot for a peer'),
+    .default(1_048_576)
+    .describe('maximum size of each chunk of a snapshot for a peer'),
   snapshotBytesPerSecond: z
     .int()
     .min(1_000)

@@ -122,7 +122,7 @@ export const DEFAULT_REPLICA_LIMITS: ReplicaLimits = {
     pieceBytes: 64 * 1024,
   },
   snapshots: {
-    chunkBytes: 256 * 1024,
+    chunkBytes: 1024 * 1024,
     bytesPerSecond: 128 * 1024 * 1024,
     sent: 2,
     idleMs: 60_000,

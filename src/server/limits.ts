@@ -67,7 +67,8 @@ export function replicaLimits({ leaseReads, timing, limits }: Config): ReplicaLi
     },
     snapshots: {
       ...DEFAULT_REPLICA_LIMITS.snapshots,
-      chunkBytes: limits.snapshotChunkBytes,
+      // After two seconds, a receiver abandons a chunk if the link was interrupted.
+      chunkBytes: Math.min(limits.snapshotChunkBytes, 2 * limits.snapshotBytesPerSecond),
       bytesPerSecond: limits.snapshotBytesPerSecond,
       idleMs: timing.snapshotIdleMs,
     },

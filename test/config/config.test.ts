@@ -298,11 +298,6 @@ describe('an invalid setting is refused by its name', () => {
       { argv: ['--timing-heartbeat-ms=150'] },
       /^timing\.leaderTimeoutMs \(the default\)/,
     ],
-    [
-      'snapshots too slow',
-      { argv: ['--limits-snapshot-bytes-per-second=1000'] },
-      /^limits\.snapshotBytesPerSecond/,
-    ],
     ['tick too long', { argv: ['--timing-tick-ms=100'] }, /^timing\.heartbeatMs/],
     ['value too large', { argv: ['--limits-value-bytes=9000000'] }, /^limits\.valueBytes/],
     ['lease, not a flag', { argv: ['--lease-reads=yes'] }, /^leaseReads \(from --lease-reads\): /],

@@ -8,6 +8,7 @@ import { memoryWarningsAtStart, type ProcessMemory } from '../../src/config/memo
 import { configSchema } from '../../src/config/settings-schema.ts';
 import { ETCD_LIMITS } from '../../src/etcd/limits.ts';
 import { DEFAULT_REPLICA_LIMITS } from '../../src/replica/limits.ts';
+import { replicaLimits } from '../../src/server/limits.ts';
 
 const MIB = 1024 * 1024;
 const MEMBER = { id: 1, peerUrl: 'http://127.0.0.1:7601', clientUrl: 'http://127.0.0.1:7600' };
@@ -59,6 +60,15 @@ test('with ample memory, each buffer has the default size of its part', () => {
     unflushedBytes,
     ...limits,
   }).toMatchObject(sizes);
+});
+
+test.each([
+  [1_000, 2_000],
+  [200_000, 400_000],
+  [100 * MIB, MIB],
+])('at %i bytes a second, a chunk of a snapshot has %i', (snapshotBytesPerSecond, chunkBytes) => {
+  const config = configSchema.parse({ ...REQUIRED, limits: { snapshotBytesPerSecond } });
+  expect(replicaLimits(config).snapshots.chunkBytes).toBe(chunkBytes);
 });
 
 function allowing(allowedMiB: number, assumedMiB = allowedMiB, nodeOptions = ''): ProcessMemory {

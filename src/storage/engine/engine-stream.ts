@@ -69,6 +69,8 @@ const CHANGE_PREFIX_BYTES = ROLE_AT + 1;
 const DATED = 0x80;
 /** Cap on the memory that a part reserves before it has entries. */
 const MAX_RESERVED_BYTES = 2 * 1024 * 1024;
+/** The receiver of a part imports it in one turn of the event loop. */
+const MAX_PART_ENTRIES = 4_096;
 const ENTRY_TIMERS = 32;
 const NOTHING: StatePart = { entries: [], more: false };
 
@@ -187,7 +189,7 @@ function addChange(part: Part, record: StoredRecord, { timeMs, wallMs }: Revisio
   return true;
 }
 
-/** Collects stream entries up to a byte limit. Always accepts the first one. */
+/** Collects stream entries up to a byte limit, and `MAX_PART_ENTRIES`. Always accepts the first one. */
 class Part {
   readonly #entries: Entry[] = [];
   readonly #writer: RecordWriter;
@@ -216,7 +218,7 @@ class Part {
       value.set(piece, at);
       at += piece.length;
     }
-    this.#entries.push([key, value]);
+    if (this.#entries.push([key, value]) === MAX_PART_ENTRIES) this.left = 0;
     return value;
   }
 

@@ -6,6 +6,7 @@ import { MANIFEST_KEY } from '../../../src/storage/engine/manifest.ts';
 import { discardEngine, openEngine } from '../../../src/storage/engine/open-engine.ts';
 import type { Changes, State } from '../../../src/storage/state/state.ts';
 import { EMPTY_META } from '../../../src/storage/state/state-meta.ts';
+import type { StatePart } from '../../../src/storage/state/state-view.ts';
 import { KeyIndex } from '../../../src/storage/engine/index/key-index.ts';
 import { scanRange } from '../../../src/storage/database/scans.ts';
 import { SPAN_KEYS } from '../../../src/storage/engine/history.ts';
@@ -181,6 +182,21 @@ describe('maintenance', () => {
     expect(exportPage.mock.calls.length).toBeGreaterThan(64);
     expect(mostInOneTurn(exportPage, defer)).toBeLessThanOrEqual(33);
     expect((await open(database)).hash).toBe(store.hash);
+  });
+
+  it('ends a part of a snapshot after 4,096 entries, however small they are', async () => {
+    const store = await open(new MemoryDatabase());
+    write(store, numbered(5_000, ''));
+    await settle(store);
+    const view = store.openView();
+    const read = (after?: Uint8Array) =>
+      called<StatePart>((done) => view?.read(after, 1_000_000, done));
+    const first = await read();
+    expect(first).toMatchObject({ entries: { length: 4_096 }, more: true });
+    const second = await read(first.entries.at(-1)?.[0]);
+    const keys = [...first.entries, ...second.entries].map(([key]) => key);
+    expect(keys.filter((key) => key[0] === 'c'.charCodeAt(0))).toHaveLength(5_000);
+    expect(second.more).toBe(false);
   });
 
   it('pins the history only while a view is open', async () => {
