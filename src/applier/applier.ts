@@ -156,7 +156,7 @@ export class Applier {
 
   /** Applies chosen slots until none is left or this event-loop turn's budget is spent. */
   run(): void {
-    this.#run(0);
+    if (this.backlog > 0) this.#run(0);
   }
 
   /** Applies slots until it must yield. `commands` counts those started in this event-loop turn. */

@@ -24,6 +24,12 @@ export interface HashedSlot {
   readonly hash: string;
 }
 
+/** Few slots are ever compared, so a hash is computed only when it is needed. */
+interface KeptSlot {
+  readonly slot: Slot;
+  readonly hashOf: () => string;
+}
+
 export interface DivergenceOptions {
   readonly self: ReplicaId;
   readonly membership: Membership;
@@ -37,7 +43,7 @@ export interface DivergenceOptions {
 export class Divergence {
   readonly #options: DivergenceOptions;
   /** A ring buffer: the hash of a slot is at index slot modulo `KEPT_SLOTS`. */
-  readonly #kept: HashedSlot[] = [];
+  readonly #kept: KeptSlot[] = [];
   /** State hashes that peers reported for slots not yet applied here. */
   readonly #ahead = new Map<ReplicaId, HashedSlot>();
   /** The mismatching state hashes of each peer that failed the last comparison, oldest first. */
@@ -46,19 +52,19 @@ export class Divergence {
   readonly #agreeing = new Set<ReplicaId>();
   #reportedUpTo: Slot = 0;
   #membership: Membership;
-  #latest: HashedSlot;
+  #latest: KeptSlot;
   #isDiverged = false;
 
   constructor(options: DivergenceOptions) {
     this.#options = options;
     this.#membership = options.membership;
-    this.#latest = options.start;
-    this.#keep(options.start);
+    this.#latest = { slot: options.start.slot, hashOf: () => options.start.hash };
+    this.#keep(this.#latest);
   }
 
   /** The hash of the current state. */
   get latest(): HashedSlot {
-    return this.#latest;
+    return { slot: this.#latest.slot, hash: this.#latest.hashOf() };
   }
 
   /**
@@ -76,7 +82,7 @@ export class Divergence {
       if (slot <= since || kept?.slot !== slot) break;
       report = kept;
     }
-    return report;
+    return { slot: report.slot, hash: report.hashOf() };
   }
 
   /** Whether this replica's timeline or its state is in doubt. */
@@ -105,8 +111,8 @@ export class Divergence {
     return notice('state_differs', { replicas, slots }, `its state differs from that of ${names}`);
   }
 
-  applied(slot: Slot, hash: string): void {
-    this.#latest = { slot, hash };
+  applied(slot: Slot, hashOf: () => string): void {
+    this.#latest = { slot, hashOf };
     this.#keep(this.#latest);
     if (this.#ahead.size === 0) return;
     for (const [from, reported] of this.#ahead) {
@@ -132,17 +138,18 @@ export class Divergence {
     else if (!this.#ahead.has(from)) this.#ahead.set(from, reported);
   }
 
-  #keep(hashed: HashedSlot): void {
+  #keep(hashed: KeptSlot): void {
     this.#kept[hashed.slot % KEPT_SLOTS] = hashed;
   }
 
   /** Compares a peer's hash with ours. Skips slots we no longer have: newer reports will follow. */
   #compare(from: ReplicaId, { slot, hash }: HashedSlot): void {
-    const own = this.#kept[slot % KEPT_SLOTS];
-    if (own?.slot !== slot) return;
+    const kept = this.#kept[slot % KEPT_SLOTS];
+    if (kept?.slot !== slot) return;
+    const own = kept.hashOf();
     // State hashes from different storage formats cannot be compared.
-    if (isOfEngine(own.hash) !== isOfEngine(hash)) return;
-    if (own.hash === hash) {
+    if (isOfEngine(own) !== isOfEngine(hash)) return;
+    if (own === hash) {
       this.#differing.delete(from);
       this.#agreeing.add(from);
       return;

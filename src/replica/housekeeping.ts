@@ -147,6 +147,14 @@ export class Housekeeping {
     return nowMs - this.#statusSentAtMs >= limits.statusMs - limits.tickMs / 2;
   }
 
+  /** An `accept` resets the election timer, so the ticks that a follower owed by then are dropped. */
+  #ticksSinceVote(ticks: number, nowMs: number): number {
+    const { limits, loop } = this.#options;
+    if (loop.core.role.name !== 'follower') return ticks;
+    const sinceVote = Math.floor((nowMs - loop.commit.lastStartedAtMs) / limits.tickMs);
+    return Math.min(ticks, Math.max(1, sinceVote));
+  }
+
   #tickReads(nowMs: number): void {
     const { distances, limits, loop, readLease, readRoute, reads } = this.#options;
     readRoute.tick(nowMs);
@@ -174,7 +182,7 @@ export class Housekeeping {
     const isLeaderSending = peers.isLeaderSending(loop.core);
     const lateTicks = Math.floor(lateMs / limits.tickMs);
     const madeUp = Math.min(lateTicks, Math.floor(extraTicks / limits.core.leaderTimeoutTicks));
-    for (let left = ticks + madeUp; left > 0; left -= 1) {
+    for (let left = this.#ticksSinceVote(ticks, nowMs) + madeUp; left > 0; left -= 1) {
       const missedTicks = left === 1 ? lateTicks - madeUp : 0;
       const isPromisePending = !loop.commit.isDurable(loop.core.acceptor.promisedWrite);
       loop.input({

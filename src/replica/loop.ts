@@ -229,7 +229,10 @@ export class Loop {
   }
 
   #startWrite(): void {
-    if (this.#willWriteLong && !this.commit.isBusy) {
+    if (!this.commit.isDue) return;
+    // The followers' votes take longer than the leader's own, so its `accept`s leave first.
+    if (this.core.role.name === 'leader') this.#options.network.flush?.();
+    if (this.#willWriteLong) {
       this.#hasHandledLong = true;
       this.#willWriteLong = false;
     }

@@ -241,6 +241,10 @@ export class HttpNetwork implements Network {
     return this.#outgoing.send(to, message);
   }
 
+  flush(): void {
+    this.#outgoing.flush();
+  }
+
   fetchChosen(
     to: ReplicaId,
     request: ChosenRequest,

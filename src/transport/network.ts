@@ -105,6 +105,8 @@ export interface Network {
    * in a row is encoded only once.
    */
   send(to: ReplicaId, message: PeerMessage): boolean;
+  /** Writes what `send` has queued now, and not when the caller has returned to the event loop. */
+  flush?(): void;
   /**
    * Fetches chosen slots on a separate connection, with an idle timeout but no overall timeout. The
    * network may read ahead of a caller that requests consecutive slots.

@@ -60,6 +60,10 @@ export class OutgoingLinks {
     return link.send(line) || isCopied;
   }
 
+  flush(): void {
+    for (const link of this.#links.values()) link.flush();
+  }
+
   hearVote(from: ReplicaId, vote: Accepted): void {
     this.#lanes.get(from)?.hearVote(vote);
   }

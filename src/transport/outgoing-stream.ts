@@ -116,6 +116,11 @@ export class OutgoingStream {
     return true;
   }
 
+  /** Writes what is queued, as far as the socket has room. */
+  flush(): void {
+    if (this.#queue.length > 0 && !this.#socketFull) this.#flush();
+  }
+
   /**
    * Sends what is queued, then ends the stream. `onEnd` follows when the peer ends it too, or after
    * `drainMs`.
@@ -185,7 +190,7 @@ export class OutgoingStream {
     this.#flushPlanned = true;
     process.nextTick(() => {
       this.#flushPlanned = false;
-      if (!this.#socketFull) this.#flush();
+      this.flush();
     });
   }
 

@@ -52,6 +52,10 @@ export class PeerLink {
     return this.#stream?.send(line) ?? false;
   }
 
+  flush(): void {
+    this.#stream?.flush();
+  }
+
   /** Skips the backoff and reconnects now, because the peer is known to be up. */
   hurry(): void {
     if (this.#stream !== undefined || this.#closed !== undefined) return;

@@ -26,7 +26,7 @@ beforeEach(() => {
 describe('of three replicas', () => {
   test('equal states cause no warning', () => {
     const own = divergence(3);
-    own.applied(1, 'a');
+    own.applied(1, () => 'a');
     own.hear(2, { slot: 1, hash: 'a' });
     own.hear(3, { slot: 0, hash: 'start' });
     expect(own.latest).toEqual({ slot: 1, hash: 'a' });
@@ -35,8 +35,8 @@ describe('of three replicas', () => {
 
   test('a replica that differs from both others is wrong, which is reported once', () => {
     const own = divergence(3);
-    own.applied(1, 'a');
-    own.applied(2, 'b');
+    own.applied(1, () => 'a');
+    own.applied(2, () => 'b');
     own.hear(2, { slot: 1, hash: 'x' });
     expect(reasons).toEqual([]);
     own.hear(2, { slot: 2, hash: 'y' });
@@ -49,8 +49,8 @@ describe('of three replicas', () => {
 
   test('a replica is not wrong if the two others differ from it in different ways', () => {
     const own = divergence(3);
-    own.applied(1, 'a');
-    own.applied(2, 'b');
+    own.applied(1, () => 'a');
+    own.applied(2, () => 'b');
     own.hear(2, { slot: 1, hash: 'x' });
     own.hear(3, { slot: 2, hash: 'y' });
     own.hear(3, { slot: 1, hash: 'z' });
@@ -62,8 +62,8 @@ describe('of three replicas', () => {
 
   test('a difference is forgotten once the peer agrees again', () => {
     const own = divergence(3);
-    own.applied(1, 'a');
-    own.applied(2, 'b');
+    own.applied(1, () => 'a');
+    own.applied(2, () => 'b');
     own.hear(2, { slot: 1, hash: 'x' });
     own.hear(2, { slot: 2, hash: 'b' });
     own.hear(3, { slot: 1, hash: 'x' });
@@ -73,7 +73,7 @@ describe('of three replicas', () => {
   test('reports of two peers are compared for a slot that both have reported at some time', () => {
     const own = divergence(3);
     for (let slot = 1; slot <= 300; slot += 1) {
-      own.applied(slot, `${slot}`);
+      own.applied(slot, () => `${slot}`);
       if (slot % 2 === 0) own.hear(2, { slot, hash: `other ${slot}` });
       if (slot === 299) own.hear(3, { slot: 100, hash: 'other 100' });
     }
@@ -84,10 +84,10 @@ describe('of three replicas', () => {
 
   test('a difference between two replicas is only a warning, until they agree again', () => {
     const own = divergence(3);
-    own.applied(1, 'a');
+    own.applied(1, () => 'a');
     own.hear(2, { slot: 1, hash: 'x' });
     expect(own.warning?.text).toBe('its state differs from that of replica 2 at slot 1');
-    own.applied(2, 'b');
+    own.applied(2, () => 'b');
     own.hear(2, { slot: 2, hash: 'b' });
     expect([own.warning, reasons]).toEqual([undefined, []]);
   });
@@ -96,15 +96,15 @@ describe('of three replicas', () => {
     const own = divergence(3);
     own.hear(2, { slot: 2, hash: 'x' });
     own.hear(2, { slot: 3, hash: 'later' });
-    own.applied(1, 'a');
+    own.applied(1, () => 'a');
     expect(own.warning).toBeUndefined();
-    own.applied(2, 'b');
+    own.applied(2, () => 'b');
     expect(own.warning?.text).toBe('its state differs from that of replica 2 at slot 2');
   });
 
   test('a report about a slot whose hash is no longer kept is ignored', () => {
     const own = divergence(3);
-    for (let slot = 1; slot <= KEPT_SLOTS + 1; slot += 1) own.applied(slot, `${slot}`);
+    for (let slot = 1; slot <= KEPT_SLOTS + 1; slot += 1) own.applied(slot, () => `${slot}`);
     own.hear(2, { slot: 1, hash: 'x' });
     own.hear(3, { slot: 1, hash: 'x' });
     expect([own.warning, reasons]).toEqual([undefined, []]);
@@ -116,7 +116,7 @@ describe('of three replicas', () => {
 
 test('hashes of different formats are not compared', () => {
   const own = divergence(3);
-  own.applied(1, 'c'.repeat(16));
+  own.applied(1, () => 'c'.repeat(16));
   const hearBoth = (hash: string): void => [2, 3].forEach((id) => own.hear(id, { slot: 1, hash }));
   hearBoth('d'.repeat(32));
   expect([own.latest.hash, own.warning, reasons]).toEqual(['c'.repeat(16), undefined, []]);
@@ -126,7 +126,7 @@ test('hashes of different formats are not compared', () => {
 
 test('of five replicas, three others are a majority and two are not', () => {
   const own = divergence(5);
-  own.applied(1, 'a');
+  own.applied(1, () => 'a');
   for (const id of [2, 3]) own.hear(id, { slot: 1, hash: 'x' });
   expect(reasons).toEqual([]);
   own.hear(4, { slot: 1, hash: 'x' });
@@ -135,7 +135,7 @@ test('of five replicas, three others are a majority and two are not', () => {
 
 test('of two replicas, neither can be proved wrong', () => {
   const own = divergence(2);
-  own.applied(1, 'a');
+  own.applied(1, () => 'a');
   own.hear(2, { slot: 1, hash: 'x' });
   expect(reasons).toEqual([]);
   expect(own.warning).toBeDefined();
@@ -144,7 +144,7 @@ test('of two replicas, neither can be proved wrong', () => {
 test('a state is in doubt if the leader differs and no majority shares it, or a majority differs', () => {
   const own = divergence(3);
   const doubts = () => [1, 2, 3].map((leader) => own.isInDoubt(leader));
-  own.applied(1, 'a');
+  own.applied(1, () => 'a');
   own.hear(2, { slot: 1, hash: 'x' });
   expect(doubts()).toEqual([false, true, false]);
   own.hear(3, { slot: 1, hash: 'a' });
@@ -156,7 +156,7 @@ test('a state is in doubt if the leader differs and no majority shares it, or a 
 test('under load, a wrong state is found although no two replicas report at the same moment', () => {
   const all = [1, 2, 3].map((id) => divergence(3, id));
   for (let slot = 1; slot <= 1_000; slot += 1) {
-    for (const [at, one] of all.entries()) one.applied(slot, `${at === 0} ${slot}`);
+    for (const [at, one] of all.entries()) one.applied(slot, () => `${at === 0} ${slot}`);
     if (slot % 70 !== 0) continue;
     const from = (slot / 70) % 3;
     const report = all[from]?.nextReport();

@@ -71,6 +71,18 @@ test.for([
   expect(chores).toBeLessThan(90);
 });
 
+test('an idle follower votes without a tick', () => {
+  const world = idleWorld();
+  world.network.calm(world.replicas.map(({ id }) => id));
+  const sent = world.sent.length;
+  const isBeaten = (): boolean =>
+    world.sent.slice(sent).some(({ message }) => message.type === 'heartbeat');
+  world.until(isBeaten, 'a heartbeat');
+  world.runMs(2 * tickMs);
+  const chores = choresIn(world, () => world.answered(world.write(world.leader, put('a'))));
+  expect(chores).toBe(0);
+});
+
 test('a request that is stuck has every tick, and so does a stream of requests', () => {
   const world = idleWorld();
   const { followers, leader } = world;

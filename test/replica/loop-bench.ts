@@ -24,6 +24,7 @@ const SELF = 3;
 export class LoopBench {
   onEventsEnd = (): void => undefined;
   onTurnEnd = (): void => undefined;
+  onFlush = (): void => undefined;
   readonly #chosenReads: ChosenReads = new Map();
   readonly loop: Loop;
   readonly diskWaits = new DiskWaits();
@@ -71,6 +72,7 @@ export class LoopBench {
           this.sent.push({ to, message });
           return true;
         },
+        flush: () => this.onFlush(),
         fetchChosen: () => undefined,
         fetchSnapshot: () => undefined,
         probe: () => undefined,

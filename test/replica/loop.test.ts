@@ -33,6 +33,24 @@ describe('the loop', () => {
     expect(bench.loop.commit.isBusy).toBe(true);
   });
 
+  it("sends a leader's proposal to all followers before it starts its own write", () => {
+    const bench = new LoopBench();
+    bench.input({ type: 'campaign' });
+    finish(bench);
+    const ballot = bench.loop.core.acceptor.promised;
+    const report = { chosenUpTo: 0, part: 0, parts: 1, accepted: [] };
+    const message = { type: 'promise', epoch: 1, ballot, ...report } as const;
+    bench.input({ type: 'message', from: 1, message });
+    finish(bench);
+    bench.sent.length = 0;
+    const flushes: unknown[] = [];
+    bench.onFlush = () =>
+      flushes.push([bench.loop.commit.isBusy, ...bench.sent.map((one) => one.to)]);
+    bench.input({ type: 'propose', bytes: encodeBatch([new Uint8Array(100)]) });
+    expect(flushes).toEqual([[false, 1, 2]]);
+    expect(bench.loop.commit.isBusy).toBe(true);
+  });
+
   it('starts to write a long command one turn later, and votes only when it is durable', () => {
     const bench = new LoopBench();
     postAccept(bench, 1, LONG_BYTES);

@@ -1,7 +1,7 @@
 /** Networks over real sockets: delivery, links that come and go, opening and closing. */
 import { Buffer } from 'node:buffer';
-import { connect } from 'node:net';
-import { afterEach, describe, expect, it } from 'vitest';
+import { connect, Socket } from 'node:net';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { isLoopback } from '../../src/config/loopback.ts';
 import type { PeerMessage } from '../../src/transport/messages/messages.ts';
 import { SYSTEM_TIMERS, type Timers } from '../../src/transport/timers.ts';
@@ -57,6 +57,20 @@ describe('linked replicas', () => {
       expect(station.heard.every(({ from }) => from === 1)).toBe(true);
     }
     expect(cluster.station(1).heard).toEqual([]);
+  });
+
+  it('hand their queues to the sockets on `flush`, without a turn of the event loop', async () => {
+    const cluster = await linkedCluster(3);
+    const { network } = cluster.station(1);
+    const written = vi.spyOn(Socket.prototype, 'write');
+    onTestFinished(() => written.mockRestore());
+    const accepts = (): number =>
+      written.mock.calls.filter(([chunk]) => String(chunk).includes('"type":"accept"')).length;
+    for (const id of [2, 3]) network.send(id, accept(1, Buffer.alloc(100)));
+    expect(accepts()).toBe(0);
+    network.flush();
+    expect(accepts()).toBe(2);
+    await until(() => [2, 3].every((id) => cluster.station(id).heard.length === 1));
   });
 
   it('do not send a message that no peer would accept, and continue', async () => {

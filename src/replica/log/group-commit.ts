@@ -53,6 +53,11 @@ export class GroupCommit {
     return this.#startedAtMs !== undefined;
   }
 
+  /** Whether there is something to write, and no write is in progress. */
+  get isDue(): boolean {
+    return (this.#records.length > 0 || this.#isProbed) && !this.isBusy;
+  }
+
   /** When the latest write started. It may have ended already. */
   get lastStartedAtMs(): number {
     return this.#lastStartedAtMs;
@@ -118,7 +123,7 @@ export class GroupCommit {
     at: { readonly nowMs: number; readonly chosenUpTo: Slot },
     done: (error: Error | undefined) => void,
   ): void {
-    if (this.isBusy || (this.#records.length === 0 && !this.#isProbed)) return;
+    if (!this.isDue) return;
     this.#isProbed = false;
     const records = this.#records;
     const upTo = this.#emitted;

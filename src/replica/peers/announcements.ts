@@ -6,9 +6,10 @@
  * subscription delays clients, but cannot affect safety.
  */
 import type { ReplicaId } from '../../paxos/ballot.ts';
+import type { Slot } from '../../paxos/command.ts';
 import { answersLeader } from '../../paxos/leadership/election.ts';
 import { hasUnannounced } from '../../paxos/leadership/heartbeats.ts';
-import { memberOf, readLeaseMsOf } from '../../paxos/membership.ts';
+import { memberOf, namesHolders, readLeaseMsOf } from '../../paxos/membership.ts';
 import type { Status } from '../../paxos/messages.ts';
 import { isQuorumWith } from '../../paxos/shared-votes/sharing.ts';
 import type { Distances } from './distances.ts';
@@ -35,6 +36,8 @@ export class Announcements {
   readonly #watched = new Lingering();
   /** Until when all distant subscribers learn from votes. */
   #sharesUntilMs = 0;
+  /** The slot of the latest batch, and the followers that should learn it from its votes. */
+  #latest: { readonly slot: Slot; readonly learners: readonly ReplicaId[] } | undefined;
 
   constructor(options: AnnouncementsOptions) {
     this.#options = options;
@@ -69,6 +72,13 @@ export class Announcements {
    * distant subscribers get all votes.
    */
   learnersFor(origins: readonly ReplicaId[], nowMs: number): readonly ReplicaId[] {
+    const { role } = this.#options.loop.core;
+    const learners = this.#chooseLearners(origins, nowMs);
+    if (role.name === 'leader') this.#latest = { slot: role.nextSlot, learners };
+    return learners;
+  }
+
+  #chooseLearners(origins: readonly ReplicaId[], nowMs: number): readonly ReplicaId[] {
     const { distances, loop } = this.#options;
     const { core } = loop;
     const isDistant = (id: ReplicaId): boolean => distances.toFollowerMs(id) !== undefined;
@@ -95,16 +105,30 @@ export class Announcements {
     const { loop } = this.#options;
     this.#renew(nowMs);
     if (this.#hasNewSubscriber || (this.#subscribers.size > 0 && hasUnannounced(loop.core))) {
-      loop.input({ type: 'announce', to: [...this.#subscribers.keys()] });
+      const to = [...this.#subscribers.keys()].filter((id) => !this.#learnsByItself(id));
+      loop.input({ type: 'announce', to });
     }
     this.#hasNewSubscriber = false;
   }
 
+  /** Whether a follower has voted for the last chosen slot, and was sent the only vote it lacks. */
+  #learnsByItself(id: ReplicaId): boolean {
+    const { core } = this.#options.loop;
+    const { role } = core;
+    const slot = core.learner.chosenUpTo;
+    if (role.name !== 'leader' || role.sharedUpTo !== slot) return false;
+    if (this.#latest?.slot !== slot || !this.#latest.learners.includes(id)) return false;
+    const hasVoted = role.recentVotes.get(slot)?.has(id) === true;
+    return hasVoted && isQuorumWith(core, id) && !namesHolders(core.membership);
+  }
+
   #renew(nowMs: number): void {
     const { hasRequests, hasWatchers, loop, sendStatus } = this.#options;
-    const { membership, self } = loop.core;
+    const { membership, role, self } = loop.core;
     const isWatched = hasWatchers();
-    const isWaiting = isWatched || hasRequests() || readLeaseMsOf(membership, self) > 0;
+    // A leader's requests need no subscription until it has stepped down.
+    const asksLeader = role.name !== 'leader' && hasRequests();
+    const isWaiting = isWatched || asksLeader || readLeaseMsOf(membership, self) > 0;
     const hasSubscribed = this.#subscribed.renew(isWaiting, nowMs);
     const wantsVotes = this.#watched.renew(isWatched, nowMs);
     if (hasSubscribed || wantsVotes) sendStatus();

@@ -1,13 +1,17 @@
 /**
  * Forwards commands from a follower to the leader, and receives them at the leader. The leader's
- * response is only an optimization: the follower also gets the result when it applies the slot.
+ * response is only an optimization: the follower also gets the result when it applies the slot. So
+ * a follower that is up to date does without it.
  */
 import type { ActionResult, ListedItem } from '../../kv/answer.ts';
 import { decodeCommand } from '../../kv/command-codec.ts';
 import type { CommandId } from '../../kv/command-id.ts';
 import { type ClientCommand, isTimeless } from '../../kv/operation.ts';
+import { OWN_RESULTS } from '../../levels/gates.ts';
 import { isHigher, isSame, type ReplicaId } from '../../paxos/ballot.ts';
+import { levelOf } from '../../paxos/cluster-level.ts';
 import { leaderTimeoutTicksOf } from '../../paxos/leadership/timeouts.ts';
+import { mayVote } from '../../paxos/lost-votes/suspect.ts';
 import type { Forward, Forwarded } from '../../transport/messages/messages.ts';
 import type { Network } from '../../transport/network.ts';
 import type { WriteTrace } from '../../transport/write-trace.ts';
@@ -129,8 +133,16 @@ export class Forwarding {
       epoch,
       command: bytes,
       remainingMs: Math.max(0, Math.floor(deadlineAtMs - sentAtMs)),
-      ...(trace === undefined ? {} : { trace: true }),
+      ...(trace === undefined ? this.#appliesSoon() && { applies: true } : { trace: true }),
     });
+  }
+
+  /** Whether this replica stores the leader's proposals, and has applied all that it knows of. */
+  #appliesSoon(): boolean {
+    const { core } = this.#options.loop;
+    const { announced, appliedUpTo, chosenUpTo } = core.learner;
+    if (levelOf(core.membership) < OWN_RESULTS || !mayVote(core)) return false;
+    return appliedUpTo >= Math.max(chosenUpTo, announced.upTo);
   }
 
   /**
@@ -146,8 +158,9 @@ export class Forwarding {
     const command = message.epoch === stamp.epoch ? commandOf(message) : undefined;
     if (command === undefined) return;
     loop.noteCommand(message.command.length);
-    const { id } = message;
+    const { applies = false, id } = message;
     const answer = (outcome: WriteOutcome, trace?: WriteTrace): void => {
+      if (applies && outcome.type === 'applied' && this.#goesOnLeading(stamp)) return;
       this.#answer({ from, id, stamp }, outcome, trace);
     };
     if (!this.#filter.take(id)) {
@@ -167,6 +180,13 @@ export class Forwarding {
       sent: undefined,
       trace,
     });
+  }
+
+  /** Otherwise this replica may never announce the slot. */
+  #goesOnLeading(stamp: Stamp): boolean {
+    const { membership, role } = this.#options.loop.core;
+    if (role.name !== 'leader' || role.stop !== undefined) return false;
+    return isSameStamp(stamp, stampOf(membership, role.ballot));
   }
 
   #answer({ from, id, stamp }: Asked, outcome: WriteOutcome, trace: WriteTrace | undefined): void {

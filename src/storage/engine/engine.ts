@@ -176,7 +176,13 @@ export class Engine implements State, Importer {
   }
 
   get hash(): string {
-    return stateHash(this.contentSum, hashedMeta(this.#meta));
+    return this.hashLater()();
+  }
+
+  hashLater(): () => string {
+    const { contentSum } = this;
+    const meta = hashedMeta(this.#meta);
+    return () => stateHash(contentSum, Buffer.from(JSON.stringify(meta)));
   }
 
   get size(): Size {

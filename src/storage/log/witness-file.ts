@@ -65,7 +65,7 @@ export class WitnessFile implements Witness {
   #highest: number;
   /** Whether there is news for the next write. */
   #isDirty = false;
-  #state: 'idle' | 'writing' | 'pausing' | 'failed' | 'closed' = 'idle';
+  #state: 'idle' | 'planned' | 'writing' | 'pausing' | 'failed' | 'closed' = 'idle';
   #pause: NodeJS.Timeout | undefined;
   #onIdle: (() => void) | undefined;
 
@@ -98,7 +98,11 @@ export class WitnessFile implements Witness {
 
   #writeSoon(): void {
     this.#isDirty = true;
-    if (this.#state === 'idle') this.#write();
+    if (this.#state !== 'idle') return;
+    this.#state = 'planned';
+    // The votes of the batch go first. Those that a replica counts itself take a turn of its loop,
+    // which the caller has yet to schedule. No timer is involved, so the file is hardly later.
+    queueMicrotask(() => setImmediate(() => this.#state === 'planned' && this.#write()));
   }
 
   /** Writes the latest sequence number, unless an earlier write failed, and closes the file. */

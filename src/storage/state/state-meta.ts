@@ -183,12 +183,11 @@ function summedKey(key: Key): Buffer {
   return Buffer.from(`j${unprefixed(key).replaceAll('\0', '\0\xff')}\0\x01\xff`, 'latin1');
 }
 
-/** Serializes the metadata fields that are included in the state hash. */
-export function hashedMeta(meta: StateMeta): Buffer {
+/** The metadata fields that are included in the state hash, as JSON. */
+export function hashedMeta(meta: StateMeta): readonly unknown[] {
   const { ballot, epochFrom, membership, revision, timeMs, timerSum, waiting } = meta;
   const sums = [waiting?.sum, timerSum].filter((sum) => sum !== undefined);
-  const said = [revision, timeMs, ballot, membership?.epoch ?? 0, epochFrom, ...sums];
-  return Buffer.from(JSON.stringify(said));
+  return [revision, timeMs, ballot, membership?.epoch ?? 0, epochFrom, ...sums];
 }
 
 /** Advances the metadata to `revision`, and moves its deferred writes to `revision + 1`. */

@@ -93,6 +93,8 @@ export interface State {
   readonly timers: LeaseTimers;
   /** A hash of the whole state. Equal on all replicas that have applied the same slots. */
   readonly hash: string;
+  /** Returns a function that computes the present `hash`, whatever is applied in between. */
+  hashLater(): () => string;
   /** Key count and byte size. */
   readonly size: Size;
   /** Size of the superseded items that are kept, as of the last flush. */

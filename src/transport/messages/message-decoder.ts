@@ -94,8 +94,7 @@ function parseFreshness(value: unknown): Freshness {
 
 function parseForward(value: unknown): Forward {
   const names = ['type', 'id', 'ballot', 'epoch', 'command', 'remainingMs'];
-  const fields = exactFields(value, names, ['trace']);
-  if (fields.trace !== undefined && fields.trace !== true) refuse('trace must be true or absent');
+  const fields = exactFields(value, names, ['trace', 'applies']);
   return {
     type: 'forward',
     id: parseCommandId(fields.id),
@@ -103,8 +102,14 @@ function parseForward(value: unknown): Forward {
     epoch: integer(fields.epoch, 1),
     command: bytes(fields.command, MAX_COMMAND_BYTES),
     remainingMs: integer(fields.remainingMs, 0, MAX_REMAINING_MS),
-    ...(fields.trace === true ? { trace: true } : {}),
+    ...(isSet('trace', fields.trace) && { trace: true }),
+    ...(isSet('applies', fields.applies) && { applies: true }),
   };
+}
+
+function isSet(name: string, flag: unknown): boolean {
+  if (flag !== undefined && flag !== true) refuse(`${name} must be true or absent`);
+  return flag === true;
 }
 
 function parseForwarded(value: unknown): Forwarded {

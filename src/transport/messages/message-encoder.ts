@@ -95,6 +95,10 @@ function idsText(name: string, ids: readonly number[] | undefined): string {
   return ids === undefined ? '' : `"${name}":[${ids.join(',')}],`;
 }
 
+function flagText(name: string, flag: true | undefined): string {
+  return flag === true ? `,"${name}":true` : '';
+}
+
 function promiseText(message: PromiseMessage): string {
   const { epoch, ballot, chosenUpTo, part, parts, accepted } = message;
   return (
@@ -114,11 +118,11 @@ function forwardedText({ id, outcome, stamp, trace }: Forwarded): string {
 }
 
 function forwardPieces(message: Forward): readonly Piece[] {
-  const { id, ballot, command, epoch, remainingMs, trace } = message;
+  const { id, applies, ballot, command, epoch, remainingMs, trace } = message;
   const wholeMs = Math.max(0, Math.floor(remainingMs));
   return [
     `{"type":"forward","id":"${id}","ballot":${ballotText(ballot)},"epoch":${epoch},"command":"`,
     command,
-    `","remainingMs":${wholeMs}${trace === true ? ',"trace":true' : ''}}`,
+    `","remainingMs":${wholeMs}${flagText('trace', trace)}${flagText('applies', applies)}}`,
   ];
 }

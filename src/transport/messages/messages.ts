@@ -41,6 +41,8 @@ export interface Forward {
   readonly remainingMs: number;
   /** The client asked for a trace. */
   readonly trace?: true;
+  /** The sender is up to date, so it will apply the command as soon as it could be told the result. */
+  readonly applies?: true;
 }
 
 export type ForwardedOutcome =

@@ -54,6 +54,15 @@ describe('the engine', () => {
     for (const read of reads) expect(read).not.toHaveBeenCalled();
   });
 
+  it('computes the hash of a state after that state has changed', async () => {
+    const store = await open(new MemoryDatabase());
+    write(store, { a: 'old' });
+    const [hash, hashOf] = [store.hash, store.hashLater()];
+    write(store, { a: 'new' });
+    expect(store.hash).not.toBe(hash);
+    expect(hashOf()).toBe(hash);
+  });
+
   it('reads only a few records for an old version of a busy key', async () => {
     const database = new MemoryDatabase();
     const store = await open(database);

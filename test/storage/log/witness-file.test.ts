@@ -2,12 +2,15 @@
  * The file of the witness returns the last number that it was told, whichever half a power failure
  * damages.
  */
+import { hash } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { openWitnessFile, type WitnessFile } from '../../../src/storage/log/witness-file.ts';
 import { WITHOUT_DEV_FULL } from '../../support/platform.ts';
+
+vi.mock('node:crypto', { spy: true });
 
 const INCARNATION = 'fedcba9876543210fedcba9876543210';
 const PAGE_BYTES = 4096;
@@ -65,6 +68,23 @@ describe('the witness of a log', () => {
     for (let sequence = 1; sequence <= 1_000; sequence += 1) witness.note(sequence);
     await witness.close();
     expect(await found()).toBe(1_000);
+  });
+
+  it('lets the votes leave first, and then writes without waiting for a timer', async () => {
+    const witness = open();
+    vi.useFakeTimers({ toFake: ['setTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
+    vi.mocked(hash).mockClear();
+    witness.note(1);
+    // Like the replica loop, which learns of the durable batch after the witness.
+    const hashedByThen = await new Promise((resolve) => {
+      setImmediate(() => resolve(vi.mocked(hash).mock.calls.length));
+    });
+    expect(hashedByThen).toBe(0);
+    await new Promise((resolve) => void setImmediate(resolve));
+    expect(hash).toHaveBeenCalled();
+    await witness.close();
+    expect(await found()).toBe(1);
   });
 
   it('coalesces rapid updates', async () => {
@@ -159,7 +179,7 @@ it('keeps a mark of chosen slots, and loses only that if it is damaged', async (
     await again.close();
     return again;
   };
-  expect(await reopened()).toMatchObject({ found: 5, foundChosen: [mark, mark] });
+  expect(await reopened()).toMatchObject({ found: 5, foundChosen: [mark] });
   expect((await reopened('0'.repeat(32))).foundChosen).toEqual([]);
   edit((bytes) => [0, PAGE_BYTES].forEach((page) => bytes.writeUInt8(1, page + HALF_BYTES + 7)));
   expect(await reopened()).toMatchObject({ found: 5, foundChosen: [] });

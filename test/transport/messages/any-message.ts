@@ -77,6 +77,7 @@ export const forward = variants<Of<'forward'>>({
     command: any.bytes,
     remainingMs: any.between(0, MAX_REMAINING_MS),
     trace: present,
+    applies: present,
   },
 });
 

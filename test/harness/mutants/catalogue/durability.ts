@@ -72,8 +72,8 @@ export const DURABILITY: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/log/group-commit.ts',
-        find: 'if (this.isBusy || (this.#records.length === 0 && !this.#isProbed)) return;',
-        replace: 'if (this.#records.length === 0 && !this.#isProbed) return;',
+        find: 'return (this.#records.length > 0 || this.#isProbed) && !this.isBusy;',
+        replace: 'return this.#records.length > 0 || this.#isProbed;',
       },
       {
         file: 'storage/log/acceptor-log.ts',

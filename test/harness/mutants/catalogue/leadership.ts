@@ -174,7 +174,7 @@ export const LEADERSHIP: readonly Mutant[] = [
     mutations: [
       {
         file: 'replica/housekeeping.ts',
-        find: 'let left = ticks + madeUp;',
+        find: 'let left = this.#ticksSinceVote(ticks, nowMs) + madeUp;',
         replace: 'let left = ticks + Math.min(500, lateTicks);',
       },
     ],
