@@ -61,11 +61,8 @@ export async function register(call: Call<RegisterOptions>): Promise<number> {
   return status;
 }
 
-function keepOf({ args, isAfterDashes, options, session }: Call<RegisterOptions>): Keep {
+function keepOf({ args, options, session }: Call<RegisterOptions>): Keep {
   const [key = '', value = ''] = args;
-  // Only a leading dash is a reason to put them after `--`. Any other word there is the command.
-  if (isAfterDashes === true && !args.some((word) => word.startsWith('-')))
-    throw new UsageError('the value is missing: give KEY and VALUE before --');
   if (!isKey(keyFromText(key) ?? ''))
     throw new UsageError(`the key must have from 1 to ${MAX_KEY_BYTES} bytes`);
   if (value === '') throw new UsageError("the value is empty: give the service's address");

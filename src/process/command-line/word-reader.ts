@@ -179,7 +179,10 @@ class WordReader {
         this.#refuse(`unknown command '${word}'${nearest}`, habit);
       }
     }
-    if (this.#args.length < this.#maxArguments) return void this.#args.push(word);
+    if (this.#args.length < this.#maxArguments) {
+      if (this.#runsProgram && this.#isAfterDashes) this.#refuseProgramAsArgument(word);
+      return void this.#args.push(word);
+    }
     // Accept a child program without `--` only after a required argument. After an optional KEY,
     // the word could also be meant as a range end, as in etcdctl.
     const hasName = this.#command.registeredArguments[0]?.required === true;
@@ -188,6 +191,14 @@ class WordReader {
     const advice = this.#isAfterDashes ? 'options go before --' : 'quote a string that has spaces';
     const more = this.#args.length === 0 ? '' : `  (${advice})`;
     this.#refuse(`too many arguments: "${word}" would be ignored`, usage.trimEnd() + more);
+  }
+
+  /** A script may put all arguments after `--`. In these two cases, one was left out instead. */
+  #refuseProgramAsArgument(word: string): void {
+    const isLonePath = this.#args.length + this.#left.length === 0 && /^\.\.?\//.test(word);
+    if (!isLonePath && (this.#argsBeforeDashes === 0 || word.startsWith('-'))) return;
+    const name = this.#command.registeredArguments[this.#args.length]?.name();
+    this.#refuse(`the ${name} is missing before --, so "${word}" would not run`);
   }
 
   #enter(inner: StrictCommand): void {
