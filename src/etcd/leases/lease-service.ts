@@ -96,7 +96,8 @@ function* keysOfLease(
     for (const { key } of entries) keys.push(keyOfHeld(key));
     return next;
   };
-  yield* reading.walk({ ...heldRange(id), revision: reading.revision, keeps: 'keys', take });
+  const { revision } = reading;
+  yield* reading.walk({ ...heldRange(id), revision, keeps: 'keys', detailOf: () => 'name', take });
   const { rules } = call.caller;
   return yield* reading.inTurns(
     mapInSteps(keys, (key) =>

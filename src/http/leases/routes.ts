@@ -418,6 +418,7 @@ function jsonLease(
   if (lease.keys === 0) return tell();
   readRange(exchange, {
     ...heldRange(id),
+    detailOf: () => 'name',
     revision: grant.revision,
     deadline,
     keptBytes: () => keys.reduce((bytes, key) => bytes + key.length, keptBytes),
