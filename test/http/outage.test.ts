@@ -1,5 +1,5 @@
 /** What becomes of waiting requests at a replica that stays unready. */
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { until } from '../support/until.ts';
 import { startHttp } from './http-fixture.ts';
 import { call } from './raw-client.ts';
@@ -26,6 +26,28 @@ test.each(['other', 'require-leader'])(
     expect(await Promise.all(waits)).toMatchObject([{ status: 503 }, { status: 409 }]);
   },
 );
+
+test('a wait for a lock does not spend its whole deadline on leaving the queue', async () => {
+  const { port, replica, server } = await startHttp({ requestMs: 600_000 });
+  onTestFinished(() => server.close());
+  const lock = () =>
+    call(port, 'POST', '/v1/locks/job', {
+      headers: { 'Content-Type': 'application/json' },
+      body: '{"ttl":"600s","wait":"60s"}',
+    });
+  await lock();
+  const waiting = lock();
+  await until(() => server.load().requests === 1);
+  const write = vi.spyOn(replica, 'write').mockImplementation((_, __, done) => {
+    done({ type: 'unknown', reason: 'deadline' });
+  });
+  replica.ready = false;
+  expect(await waiting).toMatchObject({ status: 504 });
+  expect(write.mock.calls).toMatchObject([
+    [{ givesBack: false }, { deadlineMs: 1_000 }, expect.anything()],
+    [{ givesBack: true }, { deadlineMs: 600_000 }, expect.anything()],
+  ]);
+});
 
 test('a watch that is opened in an outage outlasts it, unless it requires a leader', async () => {
   const { port, replica, server, url } = await startHttp();

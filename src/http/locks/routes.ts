@@ -246,16 +246,24 @@ function waitInQueue(exchange: HttpExchange, waitMs: number, place: QueuePlace):
   });
 }
 
+/** In an outage, a client waits this long for its place in the queue to be given up. */
+const OUTAGE_LEAVE_MS = 1_000;
+
 /** Leaves the lock's wait queue. Responds with success if the lock was granted in the meantime. */
 function leaveQueue(exchange: HttpExchange, place: QueuePlace): void {
-  leave(exchange, place, false, (outcome) => {
+  const { limits, outage } = exchange.context;
+  const deadlineMs = outage.isOn ? Math.min(limits.requestMs, OUTAGE_LEAVE_MS) : limits.requestMs;
+  const respond = (outcome: WriteOutcome): void => {
     const reply = replyOf(outcome);
+    // The client goes on to another replica, and this one keeps trying without it.
+    if (reply.type === 'refused' && deadlineMs < limits.requestMs) leave(exchange, place, true);
     // Concurrent attempts with the same idempotency key all get the first response stored.
     exchange.replay(reply.replay);
     if (reply.type === 'refused') exchange.refuse(unknownOutcome('deadline'));
     else if (reply.answer.type === 'lockHeld') respondHeld(exchange, place.name, reply.answer);
     else refuseWithHolder(exchange, place.name, lockBusy(0), reply.answer.revision);
-  });
+  };
+  leave(exchange, place, false, respond, deadlineMs);
 }
 
 function leave(
@@ -263,8 +271,8 @@ function leave(
   { name, idempotency, position, waiter }: QueuePlace,
   givesBack: boolean,
   done: (outcome: WriteOutcome) => void = () => undefined,
+  deadlineMs = context.limits.requestMs,
 ): void {
-  const deadlineMs = context.limits.requestMs;
   const operation = { type: 'lockLeave', name, waiter, givesBack, position } as const;
   // Leave the queue as the admin, since the client's token may have been revoked while it waited.
   const by = context.access.isOn ? { name: ADMIN } : undefined;
