@@ -22,6 +22,7 @@ export interface HousekeepingOptions
   readonly loop: Loop;
   readonly diskWaits: DiskWaits;
   readonly trimmer: LogTrimmer;
+  readonly flusher: { readonly dueAtMs: number };
   readonly store: State;
 }
 
@@ -59,7 +60,7 @@ export class Housekeeping {
       isCalm,
       rest: this.rest,
       hasWork: () => this.#hasWork(),
-      hasChores: () => this.#hasChores(),
+      choresFromMs: () => (this.#hasChores() ? -Infinity : options.flusher.dueAtMs),
       onTicks: (ticks, nowMs, lateMs) => this.#tick(ticks, nowMs, lateMs),
     });
   }

@@ -16,8 +16,8 @@ export interface TickerOptions {
   readonly limits: ReplicaLimits;
   readonly rest: Pick<Rest, 'dueAtMs' | 'isOn'>;
   readonly hasWork: () => boolean;
-  /** Whether there is background work, which needs the idle pace even in a rest. */
-  readonly hasChores: () => boolean;
+  /** From when there is background work, which needs the idle pace even in a rest. */
+  readonly choresFromMs: () => number;
   readonly isCalm: () => boolean;
   /** `lateMs` is by how much the timer was late since the last call. */
   readonly onTicks: (ticks: number, nowMs: number, lateMs: number) => void;
@@ -219,9 +219,9 @@ export class Ticker {
   }
 
   #restsUntilMs(): number {
-    const { hasChores, limits, rest } = this.#options;
-    if (!hasChores()) return rest.dueAtMs;
-    return Math.min(rest.dueAtMs, this.#tickedAtMs + limits.core.heartbeatTicks * limits.tickMs);
+    const { choresFromMs, limits, rest } = this.#options;
+    const idleTickAtMs = this.#tickedAtMs + limits.core.heartbeatTicks * limits.tickMs;
+    return Math.min(rest.dueAtMs, Math.max(choresFromMs(), idleTickAtMs));
   }
 
   tick(ticks: number): void {

@@ -74,6 +74,11 @@ export class StateFlusher {
     }
   }
 
+  /** From when the slots that wait for more need a tick, even in a rest. */
+  get dueAtMs(): number {
+    return (this.#unflushedSinceMs ?? Infinity) + this.#options.limits.quietFlushMs;
+  }
+
   /** Flushes at once, unless this applied slot is on disk already. */
   expedite(upTo: Slot): void {
     this.#awaitedUpTo = Math.max(this.#awaitedUpTo, upTo);
