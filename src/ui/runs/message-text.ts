@@ -2,7 +2,7 @@
 import { type Fields, isFields, listIn, numberIn, optionalTextIn, textIn } from './fields.ts';
 import type { Step } from './recording.ts';
 
-const HEARTBEATS = new Set(['heartbeat', 'heard', 'status', 'introduce', 'genesisStored']);
+const HEARTBEATS = new Set(['heartbeat', 'heard', 'wake', 'status', 'introduce', 'genesisStored']);
 const PHASES = new Map<string, 1 | 2>([
   ['prepare', 1],
   ['promise', 1],

@@ -50,6 +50,7 @@ const SENTENCES: Readonly<Record<string, Sentence>> = {
     `${from} 向 ${on} 发送心跳，表明自己仍是领导者`,
   ],
   heard: ({ from, on }) => [`${from} answers the heartbeat of ${on}`, `${from} 回应 ${on} 的心跳`],
+  wake: ({ from, on }) => [`${from} wakes ${on} from its rest`, `${from} 唤醒休眠中的 ${on}`],
   confirmLeader: ({ from, on }) => [
     `Before a read, ${from} asks ${on} whether it still leads`,
     `读取之前，${from} 向 ${on} 确认自己是否仍是领导者`,
