@@ -127,7 +127,10 @@ export class ServiceWorld {
   }
 
   item(key: string): Item | undefined {
-    return this.cluster.store(this.cluster.leader).item(key);
+    const { cluster } = this;
+    // A follower can answer a write before the leader has applied it.
+    cluster.answered(cluster.read(cluster.leader));
+    return cluster.store(cluster.leader).item(key);
   }
 
   isolate(id: number): void {

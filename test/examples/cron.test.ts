@@ -14,7 +14,8 @@ import {
 } from './workers.ts';
 
 const MINUTE_MS = 60_000;
-const LOCK_MS = 10_000;
+/** The default TTL, and its grace period. */
+const LOCK_MS = 15_000;
 const ALL: Schedule = { name: 'cron', everyMs: MINUTE_MS, missed: 'all' };
 
 const minuteOf = ({ atMs }: Tick): number => (atMs - START_MS) / MINUTE_MS;

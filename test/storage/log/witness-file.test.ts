@@ -2,15 +2,13 @@
  * The file of the witness returns the last number that it was told, whichever half a power failure
  * damages.
  */
-import { hash } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { openWitnessFile, type WitnessFile } from '../../../src/storage/log/witness-file.ts';
 import { WITHOUT_DEV_FULL } from '../../support/platform.ts';
-
-vi.mock('node:crypto', { spy: true });
+import { until } from '../../support/until.ts';
 
 const INCARNATION = 'fedcba9876543210fedcba9876543210';
 const PAGE_BYTES = 4096;
@@ -74,17 +72,13 @@ describe('the witness of a log', () => {
     const witness = open();
     vi.useFakeTimers({ toFake: ['setTimeout'] });
     onTestFinished(() => void vi.useRealTimers());
-    vi.mocked(hash).mockClear();
     witness.note(1);
-    // Like the replica loop, which learns of the durable batch after the witness.
-    const hashedByThen = await new Promise((resolve) => {
-      setImmediate(() => resolve(vi.mocked(hash).mock.calls.length));
-    });
-    expect(hashedByThen).toBe(0);
-    await new Promise((resolve) => void setImmediate(resolve));
-    expect(hash).toHaveBeenCalled();
+    // Like the replica loop, which learns of the durable batch after the witness. If the witness
+    // had gone first, this number would wait for the timer.
+    setImmediate(() => witness.note(2));
+    await until(async () => (await found()) === 2);
     await witness.close();
-    expect(await found()).toBe(1);
+    expect(await found()).toBe(2);
   });
 
   it('coalesces rapid updates', async () => {
