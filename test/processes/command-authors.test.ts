@@ -57,7 +57,14 @@ function auditedCreations(token: string): readonly unknown[] {
 }
 
 async function notesOf(prefix: string): Promise<readonly (string | undefined)[]> {
-  return (await store.kv.changes({ prefix })).items.map(({ note }) => note);
+  const notes: (string | undefined)[] = [];
+  let cursor: string | undefined;
+  do {
+    const page = await store.kv.changes({ prefix }, { cursor });
+    notes.push(...page.items.map(({ note }) => note));
+    cursor = page.next ?? undefined;
+  } while (cursor !== undefined);
+  return notes;
 }
 
 test('history ends each row with the author and the note, as text', async () => {
