@@ -5,6 +5,7 @@ import {
   barrels,
   decisionsByWording,
   forcedCollections,
+  hooksOnImport,
   impureImports,
   runTimeV8Flags,
   unsafeTeardowns,
@@ -29,6 +30,8 @@ describe('the house', () => {
   test('sets no V8 flag at run time', () => expect(runTimeV8Flags(all)).toEqual([]));
   test('forces no garbage collection in src', () => expect(forcedCollections(src)).toEqual([]));
   test('decides by codes, not by wording', () => expect(decisionsByWording(src)).toEqual([]));
+  test('has no test helper that adds hooks when it is imported', () =>
+    expect(hooksOnImport(rest)).toEqual([]));
   test('names folders by subject', () => expect(vagueFolders(all)).toEqual([]));
 });
 
@@ -58,6 +61,10 @@ describe('docs/internals/write-path.md', () => {
 const at = (path: string, text: string) => [{ path, text }];
 
 describe('each rule finds what it forbids', () => {
+  test.each(['afterAll(close);', 'export const cluster = sharedCluster();'])('%s', (code) =>
+    expect(hooksOnImport(at('test/support/a.ts', code))).toHaveLength(1),
+  );
+
   test.each(["reason.startsWith('suspect')", 'IS_SILENT.test(error.detail)'])('%s', (code) =>
     expect(decisionsByWording(at('src/cli/a.ts', code))).toHaveLength(1),
   );

@@ -57,6 +57,19 @@ export function forcedCollections(files: readonly SourceFile[]): readonly string
   );
 }
 
+const HOOK_ON_IMPORT =
+  /^(?:(?:export )?const .+ = )?(?:(?:before|after)(?:All|Each)|sharedCluster)\(/;
+const SETUP_FILE = 'test/http/openapi/watch-responses.ts';
+
+/** A worker loads a helper once, so only the first test file that imports it would get its hooks. */
+export function hooksOnImport(files: readonly SourceFile[]): readonly string[] {
+  return files
+    .filter(({ path: file }) => !file.endsWith('.test.ts') && file !== SETUP_FILE)
+    .flatMap(({ path: file, text }) =>
+      matchingLines(text, HOOK_ON_IMPORT).map((line) => `${file}: ${line}`),
+    );
+}
+
 const HTTP2_PACKAGES = new Set(['node:http2', '@grpc/grpc-js', 'etcd3']);
 const HTTP2_TEARDOWN = 'src/cli/keys/copy/http2-teardown.ts';
 

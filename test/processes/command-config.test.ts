@@ -2,7 +2,9 @@
 import fs from 'node:fs';
 import { expect, test } from 'vitest';
 import { until } from '../support/until.ts';
-import { cluster, LIMIT_MS, open, TOKEN } from './config-folder.ts';
+import { configFolders, LIMIT_MS, TOKEN } from './config-folder.ts';
+
+const { cluster, open } = configFolders();
 
 const failure = (status: number, text: string) => ({
   status,

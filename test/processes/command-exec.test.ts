@@ -1,7 +1,9 @@
 /** `synod exec` with real programs. Its rules are in test/cli/supervisor.test.ts. */
 import { expect, test } from 'vitest';
 import { until } from '../support/until.ts';
-import { LIMIT_MS, open } from './config-folder.ts';
+import { configFolders, LIMIT_MS } from './config-folder.ts';
+
+const { open } = configFolders();
 
 test('exec passes the keys on, and restarts its program only for variables that it can use', async () => {
   const { putAll, run, shows, start, store } = open();

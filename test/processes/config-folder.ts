@@ -12,16 +12,22 @@ import { useCredentials } from '../../src/dev/processes/replica-requests.ts';
 
 export const LIMIT_MS = 30_000;
 export const TOKEN = 'the-admin-token-of-this-test';
-const secrets = fs.mkdtempSync(path.join(tmpdir(), 'synod-test-'));
-const adminTokenFile = path.join(secrets, 'admin');
-fs.writeFileSync(adminTokenFile, TOKEN, { mode: 0o600 });
-afterAll(() => fs.rmSync(secrets, { recursive: true }));
 
-useCredentials({ token: TOKEN });
-export const cluster = sharedCluster({ replicas: 1, settings: { adminTokenFile } });
+/** Call it once, at the top of a test file. */
+export function configFolders() {
+  const secrets = fs.mkdtempSync(path.join(tmpdir(), 'synod-test-'));
+  const adminTokenFile = path.join(secrets, 'admin');
+  fs.writeFileSync(adminTokenFile, TOKEN, { mode: 0o600 });
+  useCredentials({ token: TOKEN });
+  afterAll(() => {
+    useCredentials({});
+    fs.rmSync(secrets, { recursive: true });
+  });
+  const cluster = sharedCluster({ replicas: 1, settings: { adminTokenFile } });
+  return { cluster, open: () => openFolder(cluster().replica(1).clientUrl, adminTokenFile) };
+}
 
-export function open() {
-  const { clientUrl } = cluster().replica(1);
+function openFolder(clientUrl: string, adminTokenFile: string) {
   const [cwd, store] = [temporaryFolder(), connect(clientUrl, { token: TOKEN })];
   onTestFinished(() => store.close());
   const command = new SynodCommand([clientUrl], { SYNOD_TOKEN_FILE: adminTokenFile });
