@@ -193,10 +193,16 @@ class WordReader {
     this.#refuse(`too many arguments: "${word}" would be ignored`, usage.trimEnd() + more);
   }
 
-  /** A script may put all arguments after `--`. In these two cases, one was left out instead. */
+  /**
+   * A script may put the arguments after `--`, and then a second `--` before the program. Without
+   * that, they were left out if `word` is a relative path, or if a program would follow them.
+   */
   #refuseProgramAsArgument(word: string): void {
-    const isLonePath = this.#args.length + this.#left.length === 0 && /^\.\.?\//.test(word);
-    if (!isLonePath && (this.#argsBeforeDashes === 0 || word.startsWith('-'))) return;
+    const missing = this.#maxArguments - this.#args.length;
+    const next = this.#left[missing - 1];
+    const isProgram =
+      next === undefined ? this.#args.length === 0 && /^\.\.?\//.test(word) : next !== '--';
+    if (!isProgram && (this.#argsBeforeDashes === 0 || word.startsWith('-'))) return;
     const name = this.#command.registeredArguments[this.#args.length]?.name();
     this.#refuse(`the ${name} is missing before --, so "${word}" would not run`);
   }
@@ -217,7 +223,6 @@ class WordReader {
     if (first === '--') return this.#readDashes();
     const rest = this.#left.splice(0);
     this.#program = [first, ...rest];
-    if (this.#isAfterDashes) return;
     const unclear = rest
       .slice(0, rest.includes('--') ? rest.indexOf('--') : rest.length)
       .map((word) => flagOf(word).name)
