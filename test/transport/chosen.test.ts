@@ -309,7 +309,12 @@ describe('a request for chosen slots', () => {
     ['from slot 0', (signer) => request(signer, { from: 0 }), 400, 'badMessage'],
     ['from slot 2^53', (signer) => request(signer, { from: 2 ** 53 }), 400, 'badMessage'],
     ['of no bytes', (signer) => request(signer, { maxBytes: 0 }), 400, 'badMessage'],
-    ['of a damaged frame', (signer) => request(signer).fill('0', 300, 301), 401, 'badMac'],
+    [
+      'of a damaged frame',
+      (signer) => `${request(signer)}`.replace(NONCE, '8'.repeat(32)),
+      401,
+      'badMac',
+    ],
     ['to another replica', (signer) => request(signer, {}, 3), 403, 'wrongDestination'],
     ['that is too long', () => 'x'.repeat(70_000), 413, 'lineTooLong'],
   ])('%s is refused', async (_name, body, status, reason) => {
