@@ -138,8 +138,8 @@ test('a write to a frozen leader is counted, and `synod health` names that repli
   const frozen = await cluster().leader();
   const others = await cluster().followers();
   frozen.pause();
-  // The pause is the fault, and not a wait for something.
-  const paused = new Promise((done) => setTimeout(done, 3_500));
+  // The pause is the fault. In a rest, its first second may pass before any timer is late.
+  const paused = new Promise((done) => setTimeout(done, 4_500));
   await Promise.all([paused, ...others.map(({ clientUrl }) => ask(`${clientUrl}/v1/kv/d`, 'PUT'))]);
   frozen.resume();
   const counts = await Promise.all(
