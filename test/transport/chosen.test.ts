@@ -311,7 +311,7 @@ describe('a request for chosen slots', () => {
     ['of no bytes', (signer) => request(signer, { maxBytes: 0 }), 400, 'badMessage'],
     [
       'of a damaged frame',
-      (signer) => `${request(signer)}`.replace(NONCE, '8'.repeat(32)),
+      (signer) => request(signer).toString().replace(NONCE, '8'.repeat(32)),
       401,
       'badMac',
     ],
