@@ -3,6 +3,7 @@
  * the browser's back and forward buttons work.
  */
 import { signal } from '@preact/signals';
+import { askToDiscard, discardQuestion, leavingWarning } from './unsaved-work.ts';
 
 export interface Route {
   /** Decoded path segments, such as `['learn', 'many']`. */
@@ -34,9 +35,46 @@ export function hasMoved(): boolean {
   return moves > 0;
 }
 
-addEventListener('hashchange', () => {
+function follow(): void {
   moves += 1;
   route.value = currentRoute();
+}
+
+/** The address of the screen that is shown, while the user is asked whether to leave it. */
+let shownUrl: string | undefined;
+
+// Back and Forward cannot be prevented, so the screen stays as it is until the user has answered.
+addEventListener('hashchange', ({ oldURL }) => {
+  const [warning, url] = [leavingWarning(), shownUrl ?? oldURL];
+  shownUrl = undefined;
+  discardQuestion.value = undefined;
+  if (warning === undefined) return follow();
+  if (url === location.href) return;
+  shownUrl = url;
+  const stay = (): void => {
+    shownUrl = undefined;
+    history.pushState(null, '', url);
+  };
+  const leave = (): void => {
+    shownUrl = undefined;
+    follow();
+  };
+  askToDiscard({ warning, onDiscard: leave, onKeep: stay });
+});
+
+// A link is held back before it adds an entry to the browser's history.
+addEventListener('click', (event) => {
+  const { ctrlKey, defaultPrevented, metaKey, shiftKey, target } = event;
+  const link = target instanceof Element ? target.closest('a[href^="#/"]') : null;
+  const [warning, hash] = [leavingWarning(), link?.getAttribute('href') ?? location.hash];
+  if (warning === undefined || hash === location.hash) return;
+  if (defaultPrevented || ctrlKey || metaKey || shiftKey) return;
+  event.preventDefault();
+  const leave = (): void => {
+    history.pushState(null, '', hash);
+    follow();
+  };
+  askToDiscard({ warning, onDiscard: leave });
 });
 
 /** The `href` of a link within the web UI. */

@@ -3,6 +3,7 @@ import { useComputed, useSignalEffect } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useErrorBoundary, useMemo, useRef } from 'preact/hooks';
 import { currentView, type Loading } from './current-view.ts';
+import { DiscardDialog } from './discard-dialog.tsx';
 import { Failure } from './failure.tsx';
 import { language, texts } from './language.ts';
 import { Navigation } from './navigation.tsx';
@@ -53,6 +54,7 @@ export function Shell({ footer, views }: ShellProps): JSX.Element {
         <Content key={view.value?.name} loading={loading.value} />
       </main>
       {footer === undefined ? null : <footer class="frame-end">{footer}</footer>}
+      <DiscardDialog />
     </>
   );
 }

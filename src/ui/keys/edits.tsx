@@ -3,12 +3,13 @@
  * Drafts are kept only in memory, because values may be secrets, so the browser asks for
  * confirmation before closing the page.
  */
-import { signal } from '@preact/signals';
+import { effect, signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import type { Item } from '../../client/item.ts';
 import type { Key } from '../../client/names.ts';
 import { texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
+import { holdInPage } from '../app/unsaved-work.ts';
 import { byteString, keyText } from './key-name.ts';
 import { type Draft, draftOf } from './value-text.ts';
 
@@ -52,13 +53,7 @@ const MS_PER_S = 1_000;
 
 const unsaved = signal<readonly Edit[]>([]);
 
-export function hasDrafts(): boolean {
-  return unsaved.peek().length > 0;
-}
-
-addEventListener('beforeunload', (event) => {
-  if (hasDrafts()) event.preventDefault();
-});
+effect(() => (unsaved.value.length > 0 ? holdInPage() : undefined));
 
 /** Starts editing a key, or resumes its draft. `earlier` is an old version to restore. */
 export function editOf(key: Key, item: Item | undefined, earlier?: Item): Edit {

@@ -6,10 +6,10 @@ import { Item } from '../../client/item.ts';
 import type { Key } from '../../client/names.ts';
 import { KV } from '../../client/routes/kv.ts';
 import { linkTo, route } from '../app/route.ts';
+import { hasUnsavedWork } from '../app/unsaved-work.ts';
 import { client } from '../kit/connection.ts';
 import { seekOtherReplica } from '../kit/other-replica.ts';
 import { whileVisible } from '../kit/visibility.ts';
-import { hasDrafts } from './edits.tsx';
 import { readOptions } from './quorum.tsx';
 
 export interface KeyState {
@@ -62,7 +62,7 @@ export function useWatch(key: Key, onChange: () => void): KeyWatch {
 
 /** Opens this page at another replica, with the watch on, unless the user would lose any input. */
 function continueAt(webUi: string): void {
-  if (hasDrafts() || document.querySelector('dialog[open]') !== null) return;
+  if (hasUnsavedWork() || document.querySelector('dialog[open]') !== null) return;
   const { path, query } = route.peek();
   location.replace(webUi + linkTo(path, { ...Object.fromEntries(query), watch: 'on' }));
 }
