@@ -1,6 +1,6 @@
 /** Declares the cluster commands, with their options and help. */
 import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
-import { declare, runs, withIdentity, withoutCluster } from './command-tree.ts';
+import { declare, runs, withNote, withIdentity, withoutCluster } from './command-tree.ts';
 
 export function addClusterCommands(program: StrictCommand): void {
   const status = declare(program, {
@@ -154,7 +154,7 @@ export function addClusterCommands(program: StrictCommand): void {
     },
     '<revision>',
   ).option('--raise', 'if the store is below that revision, jump there');
-  runs(compact, async () => (await import('./cluster/compact.ts')).compact);
+  runs(withNote(compact), async () => (await import('./cluster/compact.ts')).compact);
 
   addAccessCommands(program);
 
@@ -407,7 +407,10 @@ function addAccessCommands(program: StrictCommand): void {
     },
     '<name>',
   ).option('--ttl <duration>', 'the token expires after this time (default: never)');
-  runs(withOutput(withRules(add)), async () => (await import('./cluster/access.ts')).addToken);
+  runs(
+    withNote(withOutput(withRules(add))),
+    async () => (await import('./cluster/access.ts')).addToken,
+  );
   const change = declare(
     access,
     {
@@ -423,7 +426,7 @@ function addAccessCommands(program: StrictCommand): void {
     },
     '<name>',
   );
-  runs(withRules(change), async () => (await import('./cluster/access.ts')).changeToken);
+  runs(withNote(withRules(change)), async () => (await import('./cluster/access.ts')).changeToken);
   const renew = declare(
     access,
     {
@@ -438,7 +441,7 @@ function addAccessCommands(program: StrictCommand): void {
   )
     .option('--ttl <duration>', 'it expires after this time (default: its last TTL)')
     .option('--overlap <duration>', 'keep the old secret valid for this time');
-  runs(withOutput(renew), async () => (await import('./cluster/access.ts')).renewToken);
+  runs(withNote(withOutput(renew)), async () => (await import('./cluster/access.ts')).renewToken);
   const remove = declare(
     access,
     {
@@ -448,19 +451,19 @@ function addAccessCommands(program: StrictCommand): void {
     },
     '<name>',
   ).option('-y, --yes', 'skip the confirmation prompt');
-  runs(remove, async () => (await import('./cluster/access.ts')).removeToken);
+  runs(withNote(remove), async () => (await import('./cluster/access.ts')).removeToken);
   const on = declare(access, {
     usage: 'on',
     summary: 'require a token from every client',
     examples: [['access on', 'undoes "access off"; initially, an admin token turns it on']],
   });
-  runs(on, async () => (await import('./cluster/access.ts')).turnOn);
+  runs(withNote(on), async () => (await import('./cluster/access.ts')).turnOn);
   const off = declare(access, {
     usage: 'off',
     summary: 'turn access control off; tokens are kept',
     examples: [['access off', '']],
   }).option('-y, --yes', 'skip the confirmation prompt');
-  runs(off, async () => (await import('./cluster/access.ts')).turnOff);
+  runs(withNote(off), async () => (await import('./cluster/access.ts')).turnOff);
   const users = declare(access, {
     usage: 'users',
     summary: "show etcd's users and their rate limits",

@@ -109,6 +109,10 @@ export function withAll(command: StrictCommand, description: string): StrictComm
   return command.option('--all', description);
 }
 
+export function withNote(command: StrictCommand): StrictCommand {
+  return command.option('--note <text>', 'why you do this, for the history and the audit log');
+}
+
 export function withIdentity(command: StrictCommand): StrictCommand {
   return command.option(
     '--identity <file>',

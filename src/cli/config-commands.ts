@@ -1,6 +1,6 @@
 /** Declares the commands that take configuration from files to keys, and from keys to programs. */
 import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
-import { declare, runs, withAll, withoutCurl } from './command-tree.ts';
+import { declare, runs, withNote, withAll, withoutCurl } from './command-tree.ts';
 import { withGrace } from './coordination-commands.ts';
 
 const SOURCE =
@@ -39,9 +39,8 @@ export function addConfigCommands(program: StrictCommand): void {
     },
     '<source>',
   );
-  withSource(apply)
+  withNote(withSource(apply))
     .option('--revision <N>', 'change nothing if one of the keys has changed since this revision')
-    .option('--note <text>', 'what the history shows with the change, such as a commit id')
     .option('--batches', 'if it is too large for one revision, use several')
     .option('-y, --yes', 'on a terminal, do not ask before deleting');
   apply.advice.set('--dry-run', 'to see the changes:  synod diff SOURCE --prefix P');

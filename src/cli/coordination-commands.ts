@@ -1,6 +1,6 @@
 /** Declares the lock and lease commands, with their options and help. */
 import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
-import { declare, runs, withoutCurl } from './command-tree.ts';
+import { declare, runs, withNote, withoutCurl } from './command-tree.ts';
 
 export function addCoordinationCommands(program: StrictCommand): void {
   const lock = declare(
@@ -110,7 +110,7 @@ export function addCoordinationCommands(program: StrictCommand): void {
     },
     '<ttl>',
   ).option('--id <N>', 'the lease id (default: assigned by the server)');
-  runs(grant, async () => (await import('./coordination/lease.ts')).grant);
+  runs(withNote(grant), async () => (await import('./coordination/lease.ts')).grant);
   const renew = declare(
     lease,
     {
@@ -130,7 +130,7 @@ export function addCoordinationCommands(program: StrictCommand): void {
     },
     '<id>',
   );
-  runs(revoke, async () => (await import('./coordination/lease.ts')).revoke);
+  runs(withNote(revoke), async () => (await import('./coordination/lease.ts')).revoke);
   const show = declare(
     lease,
     {

@@ -1,6 +1,13 @@
 /** Declares the key commands, with their options and help. */
 import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
-import { declare, runs, withAll, withSourceOptions, withoutCurl } from './command-tree.ts';
+import {
+  declare,
+  runs,
+  withNote,
+  withAll,
+  withSourceOptions,
+  withoutCurl,
+} from './command-tree.ts';
 
 export function addKeyCommands(program: StrictCommand): void {
   const get = declare(
@@ -60,6 +67,7 @@ export function addKeyCommands(program: StrictCommand): void {
         ['del --prefix logs/2024/', 'every key that begins with logs/2024/'],
         ['del --start logs/2023 --end logs/2025', 'the start is inclusive, the end exclusive'],
         ['del --prefix logs/ --yes', 'for scripts: does not ask'],
+        ["del --prefix old/ --note 'moved to new/'", 'the history says why'],
       ],
     },
     '[keys...]',
@@ -165,7 +173,7 @@ export function addKeyCommands(program: StrictCommand): void {
     },
     '[file]',
   );
-  runs(withRepeat(withFence(txn)), async () => (await import('./keys/transaction.ts')).transaction);
+  runs(withWriteOptions(txn), async () => (await import('./keys/transaction.ts')).transaction);
 
   const history = declare(
     program,
@@ -234,7 +242,7 @@ export function addKeyCommands(program: StrictCommand): void {
     .option('--from-cacert <file>', 'CA that signed the certificate of the source')
     .option('--from-cert <file>', 'client certificate for the source')
     .option('--from-key <file>', 'private key of that certificate');
-  runs(importing, async () => (await import('./keys/import.ts')).importKeys);
+  runs(withNote(importing), async () => (await import('./keys/import.ts')).importKeys);
 }
 
 function addUndoCommands(program: StrictCommand): void {
@@ -280,9 +288,8 @@ function addUndoCommands(program: StrictCommand): void {
 }
 
 function withUndoOptions(command: StrictCommand): StrictCommand {
-  return command
+  return withNote(command)
     .option('--overwrite-leased', 'also change keys under a live lease; can break locks')
-    .option('--note <text>', 'why, for the history')
     .option('--dry-run', 'list every change, and write nothing')
     .option('-y, --yes', 'skip the confirmation prompt');
 }
@@ -322,15 +329,13 @@ function withConsistency(command: StrictCommand): StrictCommand {
 }
 
 function withConditions(command: StrictCommand): StrictCommand {
-  return withRepeat(withFence(command))
+  return withWriteOptions(command)
     .option('--if-revision <N>', 'only if the key is at this revision')
     .option('--if-absent', 'only if the key does not exist');
 }
 
-function withFence(command: StrictCommand): StrictCommand {
-  return command.option('--fence <name=N>', 'only while this is the current fence of the lock');
-}
-
-function withRepeat(command: StrictCommand): StrictCommand {
-  return command.option('--idempotency-key <text>', 'retry the write that used this key');
+function withWriteOptions(command: StrictCommand): StrictCommand {
+  return withNote(command)
+    .option('--fence <name=N>', 'only while this is the current fence of the lock')
+    .option('--idempotency-key <text>', 'retry the write that used this key');
 }

@@ -1,6 +1,6 @@
 /** Declares `synod quota`, with its options and help. */
 import type { StrictCommand } from '../process/command-line/strict-command.ts';
-import { declare, runs } from './command-tree.ts';
+import { declare, runs, withNote } from './command-tree.ts';
 
 export function addQuotaCommands(program: StrictCommand): void {
   const quota = declare(program, {
@@ -34,7 +34,7 @@ export function addQuotaCommands(program: StrictCommand): void {
   )
     .option('--keys <N>', 'limit on the number of keys, or none')
     .option('--bytes <size>', 'limit on the size of keys and values, or none');
-  runs(withPrefix(set), async () => (await import('./cluster/quota.ts')).setQuota);
+  runs(withNote(withPrefix(set)), async () => (await import('./cluster/quota.ts')).setQuota);
   const remove = declare(
     quota,
     {
@@ -44,7 +44,7 @@ export function addQuotaCommands(program: StrictCommand): void {
     },
     '[prefix]',
   ).aliases(['del', 'remove']);
-  runs(withPrefix(remove), async () => (await import('./cluster/quota.ts')).deleteQuota);
+  runs(withNote(withPrefix(remove)), async () => (await import('./cluster/quota.ts')).deleteQuota);
 }
 
 function withPrefix(command: StrictCommand): StrictCommand {

@@ -17,11 +17,13 @@ import type { Context } from './contexts.ts';
 import type { Credentials, Opened } from './credentials.ts';
 import { destinationOf, type DestinationOptions } from './destination.ts';
 import { onTerminal, printable } from '../process/terminal-text.ts';
+import type { NoteOptions } from '../client/authorship.ts';
 import { curlCommand } from './curl.ts';
 import { parseDuration } from './durations.ts';
 import { CommandError, EXIT, UsageError } from '../process/exit-status.ts';
 import { backupFailure } from './backup/failures.ts';
-import { claimText } from './keys/authorship-text.ts';
+import { MAX_NOTE_BYTES } from '../kv/authorship.ts';
+import { claimText, refuseLongNote } from './keys/authorship-text.ts';
 import { variableWarnings } from './misspelled-variables.ts';
 import { Output } from './output.ts';
 import { runningDev } from './running-dev.ts';
@@ -32,8 +34,9 @@ export interface SessionOptions extends DestinationOptions {
   readonly timeout?: string;
   readonly json?: boolean;
   readonly curl?: boolean;
-  /** Only write commands have `--idempotency-key`. */
+  /** Only write commands have `--idempotency-key` and `--note`. */
   readonly idempotencyKey?: string;
+  readonly note?: string;
 }
 
 /** A callback that sends one client request, using `call` as the request options. */
@@ -110,6 +113,7 @@ export class Session {
   constructor(options: SessionOptions, out: Output, environment: NodeJS.ProcessEnv) {
     const { SYNOD_TIMEOUT } = environment;
     const destination = destinationOf(options, environment, (text) => out.note(text));
+    refuseLongNote(options.note, MAX_NOTE_BYTES);
     this.options = options;
     this.out = out;
     this.endpoints = destination.endpoints;
@@ -215,15 +219,17 @@ export class Session {
     return pagesOf((cursor) => this.read((client, call) => send(client, { ...call, cursor })));
   }
 
-  /** Sends a write. On failure, the error says whether the write may have been applied. */
+  /** Sends a write, with the command's `--note`. On failure, the error says whether the write may have been applied. */
   async write<Result>(
     write: Write,
-    send: Send<Result, Pick<Write, 'idempotencyKey'>>,
+    send: Send<Result, Pick<Write, 'idempotencyKey'> & NoteOptions>,
   ): Promise<Result> {
     const { check, idempotencyKey, undone } = write;
+    const { note } = this.options;
+    const given = { idempotencyKey, ...(note !== undefined && { note }) };
     try {
       return await this.reach(
-        () => send(this.#asking(), { signal: this.#nobodyAnswers.signal, idempotencyKey }),
+        () => send(this.#asking(), { signal: this.#nobodyAnswers.signal, ...given }),
         idempotencyKey !== undefined,
       );
     } catch (error) {

@@ -26,6 +26,6 @@ export interface LockClaim {
 }
 
 export interface NoteOptions {
-  /** Up to 1,024 bytes of text, which the history shows. */
+  /** Why the write is made, in up to 1,024 bytes. The history and the audit log keep it. */
   readonly note?: string | undefined;
 }

@@ -5,7 +5,6 @@
 // oxlint-disable no-thenable -- `then` is a field of the transaction API
 import { sourceOf } from './bytes.ts';
 import { check, checkOptions, FUNCTION, isRecord, jsonOf, KEY, TEXT } from './arguments.ts';
-import type { NoteOptions } from './authorship.ts';
 import { ExactNumbers } from './exact-numbers.ts';
 import { Item } from './item.ts';
 import type { KeySpace } from './key-space.ts';
@@ -84,10 +83,7 @@ interface Keys {
   put(key: Key, value: string, options: PutOptions): Promise<PutDone>;
   update(key: Key, change: Change, options: UpdateOptions): Promise<Item | undefined>;
   delete(key: Key, options?: DeleteOptions): Promise<DeleteDone>;
-  transaction(
-    transaction: Transaction,
-    options?: WriteOptions & NoteOptions,
-  ): Promise<TransactionDone>;
+  transaction(transaction: Transaction, options?: WriteOptions): Promise<TransactionDone>;
   watch(options: WatchOptions): Watch;
 }
 
@@ -226,14 +222,11 @@ export class JsonStore<Input = unknown, Output = Input> {
     const Else extends readonly JsonAction<Input>[] = never,
   >(
     transaction: Pick<JsonTransaction<Input>, 'if'> & { readonly then: Then; readonly else?: Else },
-    options?: WriteOptions & NoteOptions,
+    options?: WriteOptions,
   ): Promise<
     Branch<true, Then, Output> | ([Else] extends [never] ? never : Branch<false, Else, Output>)
   >;
-  async transaction(
-    transaction: JsonTransaction<Input>,
-    options?: WriteOptions & NoteOptions,
-  ): Promise<unknown> {
+  async transaction(transaction: JsonTransaction<Input>, options?: WriteOptions): Promise<unknown> {
     return this.#withValues(
       await this.#keys.transaction(await this.#encodeAll(transaction), options),
     );

@@ -85,7 +85,7 @@ export interface PutOptions extends ConditionOptions {
 /** Options for `update`. `timeoutMs` also limits how long it retries after conflicts. */
 export type UpdateOptions = Pick<
   PutOptions,
-  'contentType' | 'fence' | 'lease' | 'signal' | 'timeoutMs' | 'ttlMs'
+  'contentType' | 'fence' | 'lease' | 'note' | 'signal' | 'timeoutMs' | 'ttlMs'
 >;
 
 export function contentTypeOf(value: string | Uint8Array): string {
@@ -169,6 +169,7 @@ export const LIMIT = kind('a positive integer', (value) => /^[1-9]\d*$/.test(Str
 export const LIST: Kinds<ListOptions> = { limit: LIMIT, ...READ_AT };
 
 export const WRITE: Kinds<WriteOptions> = {
+  note: TEXT,
   fence: FENCE,
   idempotencyKey: kind(
     'a string or false',
@@ -181,7 +182,7 @@ export const CONDITION: Kinds<ConditionOptions> = { ifRevision: NUMBER, ...WRITE
 export const DELETE: Kinds<DeleteOptions> = { prev: FLAG, ...CONDITION };
 const VALUED = { ttlMs: NUMBER, lease: LEASE, contentType: TEXT };
 export const PUT: Kinds<PutOptions> = { ...VALUED, ifAbsent: FLAG, ...DELETE };
-export const UPDATE: Kinds<UpdateOptions> = { ...VALUED, fence: FENCE, ...CALL };
+export const UPDATE: Kinds<UpdateOptions> = { ...VALUED, note: TEXT, fence: FENCE, ...CALL };
 export const DELETE_PREFIX: Kinds = { all: FLAG, ...WRITE };
 export const DELETE_RANGE: Kinds<DeleteRangeOptions> = { all: FLAG, prev: FLAG, ...WRITE };
 

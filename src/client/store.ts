@@ -12,7 +12,6 @@ import {
   TEXT,
   VALUE,
 } from './arguments.ts';
-import type { NoteOptions } from './authorship.ts';
 import { ConditionFailed, LeaseLost, SynodError } from './errors.ts';
 import {
   apiDuration,
@@ -381,13 +380,13 @@ export class Store {
    */
   transaction<const Then extends Actions, const Else extends Actions = never>(
     transaction: Transaction<Then, Else>,
-    options?: WriteOptions & NoteOptions,
+    options?: WriteOptions,
   ): Promise<TypedTransactionDone<Then, Else>>;
   async transaction(
     transaction: Transaction,
-    options: WriteOptions & NoteOptions = {},
+    options: WriteOptions = {},
   ): Promise<TransactionDone> {
-    checkOptions('transaction', options, { note: TEXT, ...WRITE });
+    checkOptions('transaction', options, WRITE);
     const json = await this.#write(KV.txn(transactionJson(transaction, this.#space), options));
     return transactionDone(transaction, json);
   }

@@ -97,8 +97,8 @@ async function replace(
   { item, key, value }: { key: Key; item: Item | undefined; value: Changed },
   options: UpdateOptions,
 ): Promise<Item | undefined> {
-  const { fence, signal, timeoutMs } = options;
-  const call = { fence, signal, timeoutMs };
+  const { fence, note, signal, timeoutMs } = options;
+  const call = { fence, note, signal, timeoutMs };
   const ifRevision = item?.revision ?? 0;
   if (value === null || value === undefined || value instanceof Item) {
     await store.delete(key, { ...call, ifRevision });

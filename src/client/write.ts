@@ -1,4 +1,5 @@
-/** Options common to all writes: a fencing token and an idempotency key. */
+/** Options common to all writes: a note, a fencing token and an idempotency key. */
+import type { NoteOptions } from './authorship.ts';
 import { encodeName } from './names.ts';
 import type { CallOptions, Request } from './requests.ts';
 
@@ -8,7 +9,7 @@ export interface Fence {
   readonly number: number;
 }
 
-export interface WriteOptions extends CallOptions {
+export interface WriteOptions extends CallOptions, NoteOptions {
   /** A fencing token. The write is applied only if the token's holder still has the lock. */
   readonly fence?: Fence | undefined;
   /**
@@ -32,11 +33,15 @@ export function writeRequest(
   options: TracedOptions,
   parts: WriteParts = {},
 ): Request {
-  const { fence, signal, timeoutMs, trace } = options;
+  const { fence, note, signal, timeoutMs, trace } = options;
   const idempotencyKey = options.idempotencyKey ?? true;
   const isRetryable = idempotencyKey !== false;
   const isContinued = isRetryable && idempotencyKey !== true;
-  const query = { ...parts.query, ...(trace !== undefined && { trace }) };
+  const query = {
+    ...parts.query,
+    ...(note !== undefined && { note }),
+    ...(trace !== undefined && { trace }),
+  };
   const headers = { ...parts.headers, ...(fence !== undefined && fenceHeader(fence)) };
   const retries = { idempotencyKey, isRetryable, isContinued };
   return { ...parts, method, path, query, headers, signal, timeoutMs, ...retries };

@@ -199,3 +199,55 @@ test('history and the audit log tell a removed token from a new one of its name'
   ]);
   await expect.poll(() => auditedCreations('twice')).toEqual(created);
 });
+
+test('each command that changes keys takes a note', async () => {
+  const { id } = await store.leases.grant('1h');
+  await store.put('why/leased', '', { lease: id });
+  const put = file('put.json', '{"then":[{"op":"put","key":"why/c","value":""}]}');
+  const commands = [
+    ['put', 'why/a', '1'],
+    ['incr', 'why/b'],
+    ['txn', put],
+    ['import', file('keys.ndjson', '{"key":"why/d","value":""}\n')],
+    ['lease', 'revoke', id],
+    ['del', 'why/a'],
+    ['del', 'why/b', 'why/c', '--yes'],
+    ['del', '--prefix', 'why/', '--yes'],
+  ];
+  for (const [at, words] of commands.entries()) await synod.output(...words, `--note=因为 ${at}`);
+  const notes = commands.map((_, at) => `因为 ${at}`);
+  expect((await notesOf('why/')).toReversed()).toEqual([undefined, ...notes]);
+});
+
+test('each write of the client takes a note', async () => {
+  const keys = store.namespace('noted/');
+  await keys.put('a', '', { note: 'put', ttlMs: 3_600_000 });
+  await keys.update('a', () => 'b', { note: 'update' });
+  await keys.json().put('b', {}, { note: 'json' });
+  await keys.increment('c', 1, { note: 'increment' });
+  await keys.delete('a', { note: 'delete' });
+  await keys.deleteRange({ start: 'b', end: 'c' }, { note: 'range' });
+  await keys.deletePrefix('c', { note: 'prefix' });
+  expect((await notesOf('noted/')).toReversed().join(' ')).toBe(
+    'put update json increment delete range prefix',
+  );
+});
+
+test('the audit log has the note of a write that makes no revision', async () => {
+  const admin = new SynodCommand([cluster.replica(1).clientUrl], {
+    SYNOD_TOKEN_FILE: path.join(folder, 'admin.token'),
+  });
+  const commands = [
+    ['quota', 'set', 'team/', '--keys', '5'],
+    ['quota', 'delete', 'team/'],
+    ['access', 'add', 'guest', '--read', 'team/'],
+    ['access', 'change', 'guest', '--rate', '5'],
+    ['access', 'renew', 'guest'],
+    ['access', 'remove', 'guest', '--yes'],
+  ];
+  for (const words of commands) {
+    const note = `为了 ${words.slice(0, 2).join(' ')}`;
+    await admin.output(...words, '--note', note);
+    await until(() => cluster.replica(1).wholeLog().includes(`"note":"${note}"`));
+  }
+});

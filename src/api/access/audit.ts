@@ -31,6 +31,8 @@ export interface AuditEntry {
    * tokens. For a compaction, the target is the revision.
    */
   readonly on: readonly string[];
+  /** The note of the write. In a request for a lock, it names the process. */
+  readonly note?: string;
   readonly outcome: 'done' | 'refused' | 'unknown';
   readonly status: number;
   /** The store's revision after the request, if the request changed the store. */
@@ -52,6 +54,7 @@ export interface AuditedRequest {
   readonly jwtRefused?: string | undefined;
   readonly operation: string | undefined;
   readonly names: readonly string[];
+  readonly note?: string | undefined;
   /** The HTTP status. Requests on the etcd port are audited with HTTP status codes too. */
   readonly status: number;
   readonly revision?: number | undefined;
@@ -159,6 +162,7 @@ function entryOf(audited: AuditedRequest): AuditEntry {
     ...(audited.subject === undefined ? {} : { subject: audited.subject }),
     ...(audited.jwtRefused === undefined ? {} : { jwtRefused: audited.jwtRefused }),
     ...(audited.traceId === undefined ? {} : { traceId: audited.traceId }),
+    ...(audited.note === undefined ? {} : { note: audited.note }),
     ...(revision === undefined ? {} : { revision }),
     ...(isReplayed === true ? { replayed: true } : {}),
   };

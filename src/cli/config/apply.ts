@@ -3,8 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { type AtomicLimits, changeBytes } from '../../client/atomic-limits.ts';
 import { ConditionFailed } from '../../client/errors.ts';
 import type { JsonObject } from '../../client/json.ts';
-import { MAX_NOTE_BYTES } from '../../kv/authorship.ts';
-import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
+import { CommandError, EXIT } from '../../process/exit-status.ts';
 import { printable } from '../../process/terminal-text.ts';
 import type { Call } from '../command-tree.ts';
 import { shownKey } from '../keys/key-argument.ts';
@@ -24,14 +23,12 @@ import {
 
 interface ApplyOptions extends PlanOptions {
   readonly batches?: boolean;
-  readonly note?: string;
   readonly yes?: boolean;
 }
 
 export async function apply(call: Call<ApplyOptions>): Promise<void> {
   const { options, session } = call;
   const { isJson, out } = session;
-  const note = noteOf(options);
   const { changes, conflicts, counts, limits } = await makePlan(call);
   if (conflicts.length > 0) {
     throw new CommandError(
@@ -53,7 +50,7 @@ export async function apply(call: Call<ApplyOptions>): Promise<void> {
     await session.confirm(`Apply this, and delete ${keyCount(counts.removed)}?`, options);
   const revisions: number[] = [];
   try {
-    for (const batch of batches) revisions.push(await write(session, batch, limits, note));
+    for (const batch of batches) revisions.push(await write(session, batch, limits));
   } catch (error) {
     if (revisions.length === 0 || !(error instanceof CommandError)) throw error;
     throw new CommandError(
@@ -87,12 +84,6 @@ function show({ isJson, out }: Session, changes: readonly Change[]): void {
     if (count > most)
       out.note(`... and ${amount(count - most, 'more')} to ${action}; "synod diff" lists them all`);
   }
-}
-
-function noteOf({ note }: ApplyOptions): string | undefined {
-  const bytes = Buffer.byteLength(note ?? '');
-  if (bytes <= MAX_NOTE_BYTES) return note;
-  throw new UsageError(`--note has ${bytes} bytes; at most ${MAX_NOTE_BYTES} are allowed`);
 }
 
 /** A range would also reverse what others have written between two batches. */
@@ -148,7 +139,6 @@ async function write(
   session: Session,
   batch: readonly Change[],
   limits: AtomicLimits,
-  note: string | undefined,
 ): Promise<number> {
   const guards = batch.map(({ before, key }) => ({
     ...keyJson(key),
@@ -167,10 +157,9 @@ async function write(
               ifRevision: before?.revision ?? 0,
               contentType: after.contentType ?? before?.contentType,
               exactType: true,
-              note,
               ...call,
             })
-          : kv.txn(json, { exactType: true, note, ...call }),
+          : kv.txn(json, { exactType: true, ...call }),
     );
     return revision;
   } catch (error) {

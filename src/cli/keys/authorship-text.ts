@@ -1,6 +1,7 @@
 /** Formats authors and notes. They are escaped in a pipe too, which often ends in the log of a job. */
 import type { Author, LockClaim } from '../../client/authorship.ts';
 import { printable } from '../../process/terminal-text.ts';
+import { UsageError } from '../../process/exit-status.ts';
 
 const SHOWN_CHARACTERS = 80;
 
@@ -20,4 +21,10 @@ export function noteText(note: string, isTerminal: boolean): string {
   const characters = Array.from(printable(note));
   const isCut = isTerminal && characters.length > SHOWN_CHARACTERS;
   return isCut ? `${characters.slice(0, SHOWN_CHARACTERS).join('')}...` : characters.join('');
+}
+
+export function refuseLongNote(note: string | undefined, maxBytes: number): void {
+  const bytes = Buffer.byteLength(note ?? '');
+  if (bytes > maxBytes)
+    throw new UsageError(`--note has ${bytes} bytes; at most ${maxBytes} are allowed`);
 }

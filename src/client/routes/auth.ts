@@ -1,5 +1,6 @@
 /** `client.auth`: access control, and its tokens. */
 import { argument, fields, kind, options, TEXT, WHOLE } from '../arguments.ts';
+import type { NoteOptions } from '../authorship.ts';
 import { SynodError } from '../errors.ts';
 import { nameSegment } from '../names.ts';
 import { CALL, DURATION, FLAG, READ, type ReadOptions } from '../options.ts';
@@ -119,7 +120,7 @@ export interface IssuedToken extends AuthChanged {
   readonly token: string;
 }
 
-type AuthOptions = CallOptions & { readonly trace?: boolean | undefined };
+type AuthOptions = CallOptions & NoteOptions & { readonly trace?: boolean | undefined };
 
 interface RenewOptions extends AuthOptions {
   /** The new secret expires after this time. By default, the token's last `ttl` starts again. */
@@ -209,7 +210,7 @@ const NAME = argument('the name', TEXT);
 const RULES = { rules: kind('an array', Array.isArray) };
 const RATE = { ratePerSecond: WHOLE, bytesPerSecond: WHOLE };
 const CHANGED_RATE = { ratePerSecond: LIMIT, bytesPerSecond: LIMIT };
-const CHANGE = options({ trace: FLAG, ...CALL });
+const CHANGE = options({ note: TEXT, trace: FLAG, ...CALL });
 
 export const AUTH = {
   status: route(
@@ -236,11 +237,16 @@ export const AUTH = {
       }),
   ),
   tokenRenew: route(
-    [NAME, options({ ttl: DURATION, overlap: DURATION, trace: FLAG, ...CALL })],
+    [NAME, options({ ttl: DURATION, overlap: DURATION, note: TEXT, trace: FLAG, ...CALL })],
     (name: string, options?: RenewOptions) =>
       returning<IssuedToken>('token', {
         ...change('POST', `${tokenPath(name)}/renew`, options),
-        query: { ttl: options?.ttl, overlap: options?.overlap, trace: options?.trace },
+        query: {
+          ttl: options?.ttl,
+          overlap: options?.overlap,
+          note: options?.note,
+          trace: options?.trace,
+        },
       }),
   ),
   tokenDelete: route([NAME, CHANGE], (name: string, options?: AuthOptions) =>
@@ -265,12 +271,18 @@ function turn(enabled: boolean, options?: AuthOptions) {
 }
 
 function traced(method: string, path: string, options?: AuthOptions): Request {
-  return { ...change(method, path, options), query: { trace: options?.trace } };
+  return {
+    ...change(method, path, options),
+    query: { note: options?.note, trace: options?.trace },
+  };
 }
 
 /** A replica of 0.8.0 would remove the limits that are left out. It refuses `partial` instead. */
 function partial(path: string, options?: AuthOptions): Request {
-  return { ...change('PUT', path, options), query: { partial: true, trace: options?.trace } };
+  return {
+    ...change('PUT', path, options),
+    query: { partial: true, note: options?.note, trace: options?.trace },
+  };
 }
 
 export function isPartialRefused(error: unknown): boolean {

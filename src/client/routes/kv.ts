@@ -13,7 +13,7 @@ import {
   VALUE,
   WHOLE,
 } from '../arguments.ts';
-import type { Author, Authorship, NoteOptions } from '../authorship.ts';
+import type { Author, Authorship } from '../authorship.ts';
 import { toBase64Url } from '../bytes.ts';
 import { serverEventsIn } from '../event-stream.ts';
 import { wholeMs } from '../item.ts';
@@ -213,8 +213,7 @@ export interface TypeOptions {
   readonly exactType?: boolean | undefined;
 }
 
-export interface KvPutOptions
-  extends TypeOptions, Omit<PutOptions, 'ttlMs'>, TracedOptions, NoteOptions {
+export interface KvPutOptions extends TypeOptions, Omit<PutOptions, 'ttlMs'>, TracedOptions {
   /** The key's time to live, such as `30s`. */
   readonly ttl?: string | undefined;
 }
@@ -360,7 +359,6 @@ const PUT = {
   contentType: TEXT,
   exactType: FLAG,
   ifAbsent: FLAG,
-  note: TEXT,
   ...DELETE,
   ...TRACED,
 };
@@ -438,9 +436,9 @@ export const KV = {
   put: route(
     [THE_KEY, argument('the value', VALUE), options(PUT)],
     (key: Key, body: string | Uint8Array, options: KvPutOptions = {}) => {
-      const { contentType = contentTypeOf(body), lease, note, prev, ttl } = options;
+      const { contentType = contentTypeOf(body), lease, prev, ttl } = options;
       const parts = {
-        query: { ttl, lease, prev, note },
+        query: { ttl, lease, prev },
         headers: { 'content-type': contentType, ...typePreference(options) },
         body,
       };
@@ -470,16 +468,10 @@ export const KV = {
     }),
   ),
   txn: route(
-    [
-      argument('the first argument', TRANSACTION),
-      options({ note: TEXT, exactType: FLAG, ...TRACED }),
-    ],
-    (
-      transaction: Transaction | string,
-      options: TracedOptions & NoteOptions & TypeOptions = {},
-    ) => {
+    [argument('the first argument', TRANSACTION), options({ exactType: FLAG, ...TRACED })],
+    (transaction: Transaction | string, { note, ...options }: TracedOptions & TypeOptions = {}) => {
       const json = typeof transaction === 'string' ? transaction : transactionJson(transaction);
-      const body = jsonBody(withNote(json, options));
+      const body = jsonBody(withNote(json, note));
       const headers = { ...body.headers, ...typePreference(options) };
       const request = writeRequest('POST', '/v1/txn', options, { ...body, headers });
       return returning<TransactionJson | Truncated>('revision', request);
@@ -511,7 +503,7 @@ function typePreference({ exactType }: TypeOptions): Readonly<Record<string, str
 }
 
 /** Adds the field without parsing the JSON, which would round its large numbers. */
-function withNote(json: string, { note }: NoteOptions): string {
+function withNote(json: string, note: string | undefined): string {
   return note === undefined ? json : json.replace('{', () => `{"note":${JSON.stringify(note)},`);
 }
 

@@ -64,7 +64,7 @@ export interface ListedLock extends LockJson {
   readonly holder?: string;
 }
 
-interface AcquireOptions extends TracedOptions, Pick<Request, 'waitMs'> {
+interface AcquireOptions extends Omit<TracedOptions, 'note'>, Pick<Request, 'waitMs'> {
   /** Stays in the lock's wait queue after a timeout. Retry with the `LockHeld` error's ticket. */
   readonly stayQueued?: boolean | undefined;
   readonly ticket?: string | undefined;
@@ -158,6 +158,8 @@ const ID = argument('the id', LEASE);
 const LOCK_NAME = argument('the name', NAME);
 const TTL = argument('the ttl', DURATION);
 const HELD = argument('the fence', FENCE);
+const { note: _note, ...UNNOTED } = TRACED;
+const { fence: _fence, ...UNFENCED } = TRACED;
 
 export const LEASES = {
   grant: route(
@@ -190,7 +192,7 @@ export const LOCKS = {
     [
       LOCK_NAME,
       TTL,
-      options({ waitMs: FINITE, stayQueued: FLAG, ticket: TEXT, process: NAME, ...TRACED }),
+      options({ waitMs: FINITE, stayQueued: FLAG, ticket: TEXT, process: NAME, ...UNNOTED }),
     ],
     (name: string, ttl: string, options: AcquireOptions = {}) => {
       const { stayQueued, ticket, waitMs } = options;
@@ -225,7 +227,7 @@ export const LOCKS = {
     }),
   ),
   release: route(
-    [HELD, options({ idempotencyKey: TRACED.idempotencyKey, trace: TRACED.trace, ...CALL })],
+    [HELD, options(UNFENCED)],
     (fence: Fence, options?: Omit<TracedOptions, 'fence'>) =>
       returning<Ended & Pick<LockAcquired, 'fence' | 'name'>>(
         'deleted',

@@ -1,5 +1,6 @@
 /** `client.quotas`: limits on the keys and bytes below a prefix. */
-import { argument, fields, KEY, kind, options } from '../arguments.ts';
+import { argument, fields, KEY, kind, options, TEXT } from '../arguments.ts';
+import type { NoteOptions } from '../authorship.ts';
 import { toBase64Url } from '../bytes.ts';
 import type { Key } from '../names.ts';
 import { CALL, FLAG, READ, type ReadOptions } from '../options.ts';
@@ -30,7 +31,7 @@ export interface QuotaChanged extends QuotaPrefix, Traced {
   readonly revision: number;
 }
 
-type ChangeOptions = CallOptions & { readonly trace?: boolean | undefined };
+type ChangeOptions = CallOptions & NoteOptions & { readonly trace?: boolean | undefined };
 
 export type QuotasMethods = {
   /**
@@ -63,7 +64,7 @@ export const LIMIT = kind(
   'a whole number, or null for no limit',
   (value) => value === null || Number.isInteger(value),
 );
-const CHANGE = options({ trace: FLAG, ...CALL });
+const CHANGE = options({ note: TEXT, trace: FLAG, ...CALL });
 
 export const QUOTAS = {
   list: route([options(READ)], (options?: ReadOptions) =>
@@ -85,5 +86,8 @@ export const QUOTAS = {
 function changeOf(method: string, prefix: Key, options?: ChangeOptions): Request {
   const isText = typeof prefix === 'string' || prefix.length === 0;
   const named = isText ? { prefix: String(prefix) } : { prefix64: toBase64Url(prefix) };
-  return { ...change(method, PATH, options), query: { ...named, trace: options?.trace } };
+  return {
+    ...change(method, PATH, options),
+    query: { ...named, note: options?.note, trace: options?.trace },
+  };
 }

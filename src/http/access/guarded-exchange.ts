@@ -6,6 +6,7 @@
 import type { Caller, Subject } from '../../api/caller.ts';
 import type { Caching } from '../context.ts';
 import { type Admitted, HttpExchange } from '../exchange.ts';
+import { textOf } from '../keys/authors.ts';
 import type { Problem } from '../problem.ts';
 import type { Route } from '../route-spec.ts';
 import { denied, isRefusedAccess } from './refusals.ts';
@@ -22,6 +23,7 @@ export function isAudited(caller: Caller, { spec }: Route): boolean {
 export class GuardedExchange extends HttpExchange {
   override readonly requestId: string;
   #subject: Subject | undefined;
+  #note: string | undefined;
 
   constructor(admitted: Admitted) {
     super(admitted);
@@ -30,8 +32,9 @@ export class GuardedExchange extends HttpExchange {
     if (this.isRead && this.route.spec.access === 'writeCluster') this.#subject = [];
   }
 
-  override willChange(subject: Subject): void {
+  override willChange(subject: Subject, note = this.#note): void {
     this.#subject = subject;
+    this.#note = note;
   }
 
   override respond(...parts: Parameters<HttpExchange['respond']>): void {
@@ -70,6 +73,12 @@ export class GuardedExchange extends HttpExchange {
 
   #record(status: number, revision?: number): void {
     if (this.#subject === undefined || !isAudited(this.caller, this.route)) return;
-    this.caller.recordChange(this.#subject, { status, revision, isReplayed: this.isReplayed });
+    const note = this.#note && textOf(this.#note);
+    this.caller.recordChange(this.#subject, {
+      status,
+      revision,
+      isReplayed: this.isReplayed,
+      note,
+    });
   }
 }

@@ -7,15 +7,8 @@ import { parseCondition } from '../request/conditions.ts';
 import { DEFAULT_CONTENT_TYPE, isMediaType } from '../request/headers.ts';
 import { jsonKeyField } from '../request/key-encoding.ts';
 import { parseLifetime } from '../request/lifetime.ts';
-import { NOTE, noteProblem } from '../request/note.ts';
 import { redirectsToLeader, withPreferredType } from '../request/prefer-header.ts';
-import {
-  invalid,
-  LIFETIME_PARAMETERS,
-  parseQuery,
-  PREV,
-  WRITE_PARAMETERS,
-} from '../request/query.ts';
+import { LIFETIME_PARAMETERS, parseQuery, PREV, WRITE_PARAMETERS } from '../request/query.ts';
 import { wrongHeader } from '../request/quoting.ts';
 import { KEY_IN_PATH, parseKey } from './key-in-path.ts';
 import { parseWriteOptions } from '../request/write.ts';
@@ -42,7 +35,7 @@ export const PUT = {
   access: 'writeKey',
   pathParameter: KEY_IN_PATH,
   isTraffic: true,
-  query: { prev: PREV, ...LIFETIME_PARAMETERS, note: NOTE, ...WRITE_PARAMETERS },
+  query: { prev: PREV, ...LIFETIME_PARAMETERS, ...WRITE_PARAMETERS },
   headers: ['Content-Type', ...KEY_WRITE_HEADERS],
   body: { type: 'bytes', description: 'The value; it may be empty.', limit: 'valueBytes' },
   responses: {
@@ -78,10 +71,7 @@ export function servePut(exchange: HttpExchange): void {
   const query = parseQuery(exchange, PUT.query);
   const prev = query.flag('prev');
   const lifetime = parseLifetime(query);
-  const { deadlineMs, trace } = parseWriteOptions(query);
-  const note = query.text('note');
-  const problem = note === undefined ? undefined : noteProblem(note);
-  if (problem !== undefined) throw invalid('note', problem);
+  const { deadlineMs, note, trace } = parseWriteOptions(query);
   const condition = parseCondition(exchange);
   const contentType = parseContentType(exchange.headers.contentType, limits.contentTypeBytes);
   if (redirectsToLeader(exchange)) return;

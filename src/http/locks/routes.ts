@@ -82,7 +82,8 @@ const ACQUIRE = {
     'in the order in which they asked for it.',
   access: 'useLock',
   pathParameter: LOCK_IN_PATH,
-  query: WRITE_PARAMETERS,
+  // `Synod-Process` takes the place of a note.
+  query: { timeout: WRITE_PARAMETERS.timeout, trace: WRITE_PARAMETERS.trace },
   headers: [...WRITE_HEADERS, 'Synod-Process'],
   body: { type: 'json', schema: acquireLockSchema, limit: 'jsonBytes' },
   responses: {

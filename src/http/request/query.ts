@@ -5,6 +5,7 @@
 import type { HttpLimits } from '../limits.ts';
 import { Problem, tooLarge } from '../problem.ts';
 import { isUtf8Bytes, percentDecode } from './key-encoding.ts';
+import { NOTE } from './note.ts';
 import { DURATION_RULE, parseDuration, parseInteger, parseWhole } from './numbers-and-durations.ts';
 import { quoteName, quoteBytes } from './quoting.ts';
 import type { HttpExchange } from '../exchange.ts';
@@ -25,7 +26,7 @@ const TRACE = {
 } as const satisfies Parameter;
 
 /** Query parameters common to all writes. */
-export const WRITE_PARAMETERS = { timeout: TIMEOUT, trace: TRACE } as const;
+export const WRITE_PARAMETERS = { note: NOTE, timeout: TIMEOUT, trace: TRACE } as const;
 
 export const LIFETIME_PARAMETERS = {
   ttl: {

@@ -16,7 +16,8 @@ import { denied, lacksRight } from '../access/refusals.ts';
 import type { HttpExchange } from '../exchange.ts';
 import type { Problem } from '../problem.ts';
 import { type Done, replyOf, unknownOutcome } from '../response/outcome.ts';
-import type { Query, WRITE_PARAMETERS } from './query.ts';
+import { noteProblem } from './note.ts';
+import { invalid, type Query, type WRITE_PARAMETERS } from './query.ts';
 import { prefersLeader } from './prefer-header.ts';
 
 /** Options common to all write requests. */
@@ -26,14 +27,17 @@ export interface WriteOptions {
   readonly trace: boolean;
   /** The request body, if any. It is part of the idempotency hash. */
   readonly body?: Uint8Array;
-  /** Text for the history: UTF-8, as a byte string. */
+  /** Text for the history and the audit log: UTF-8, as a byte string. */
   readonly note?: string | undefined;
   /** Responds in place of `exchange.refuse` if the write is refused. */
   readonly refuse?: (problem: Problem, revision: number | undefined) => void;
 }
 
 export function parseWriteOptions(query: Query<keyof typeof WRITE_PARAMETERS>): WriteOptions {
-  return { deadlineMs: query.deadlineMs(), trace: query.flag('trace') };
+  const note = query.text('note');
+  const problem = note === undefined ? undefined : noteProblem(note);
+  if (problem !== undefined) throw invalid('note', problem);
+  return { deadlineMs: query.deadlineMs(), trace: query.flag('trace'), note };
 }
 
 /**
@@ -58,7 +62,7 @@ export function write(
       if (isAllowed) write(exchange, operation, { ...wanted, deadlineMs: leftMs() }, done);
       else exchange.refuse(lacksRight(caller, right));
     });
-  exchange.willChange(operation);
+  exchange.willChange(operation, note);
   if (!caller.has(right)) return recheckRights();
   const denial = caller.admitWrite(operation, context.replica.store, note);
   if (denial !== undefined) return exchange.refuse(denied(denial));

@@ -115,7 +115,7 @@ function serveTransaction(exchange: HttpExchange): void {
     const isSmall = countPartsIn(json) <= PARTS_AT_ANY_LEVEL;
     const inForce = isSmall ? limits : limitsInForce(limits, context.replica.status().level);
     const transaction = yield* parseTransaction(json, inForce);
-    const note = parseNote(json);
+    const note = parseNote(json, writeOptions.note);
     yield;
     return { transaction, note };
   }

@@ -54,8 +54,9 @@ export function* parseTransaction(
   });
 }
 
-export function parseNote({ note }: TransactionJson): string | undefined {
-  if (note === undefined) return undefined;
+export function parseNote({ note }: TransactionJson, inQuery?: string): string | undefined {
+  if (note === undefined) return inQuery;
+  if (inQuery !== undefined) throw invalidJson('`note` is also in the query: give it only once');
   const bytes = Buffer.from(note).toString('latin1');
   const problem = noteProblem(bytes);
   if (problem !== undefined) throw invalidJson(`\`note\` ${problem}`);

@@ -167,6 +167,25 @@ describe('a note', () => {
     expect(http.replica.store.item('a/1')).toBe(undefined);
   });
 
+  test.each([
+    ['DELETE', '/v1/kv/a/1?'],
+    ['DELETE', '/v1/kv?prefix=a/&'],
+    ['DELETE', '/v1/kv?start=a/&end=a0&prev&'],
+    ['POST', '/v1/kv/a/1?incr=1&'],
+    ['POST', '/v1/txn?', { then: [{ op: 'delete', key: 'a/1' }] }],
+  ])('stays with %s %s', async (method, target, json?: object) => {
+    await ask('deploy', 'POST', '/v1/kv/a/1?incr=1');
+    expect((await ask('deploy', method, `${target}note=`, json)).json.detail).toMatch('is empty');
+    expect((await ask('deploy', method, `${target}note=%FF`, json)).json.detail).toMatch('UTF-8');
+    expect((await ask('deploy', method, `${target}note=%E5%9B%A0+why`, json)).status).toBe(200);
+    expect(await notesOf('a/1')).toEqual(['因 why', null]);
+  });
+
+  test('is refused if a transaction has two', async () => {
+    const { json } = await ask('deploy', 'POST', '/v1/txn?note=one', { then: [], note: 'two' });
+    expect(json.detail).toBe('`note` is also in the query: give it only once');
+  });
+
   test('is refused in an inner transaction', async () => {
     const inner = { then: [{ op: 'txn', then: [], note: 'x' }] };
     expect((await ask('deploy', 'POST', '/v1/txn', inner)).status).toBe(400);

@@ -11,7 +11,8 @@ import {
 } from '../../../client/undo.ts';
 import type { Moment } from '../../../client/routes/kv.ts';
 import { MAX_NOTE_BYTES } from '../../../kv/authorship.ts';
-import { CommandError, EXIT, UsageError } from '../../../process/exit-status.ts';
+import { refuseLongNote } from '../authorship-text.ts';
+import { CommandError, EXIT } from '../../../process/exit-status.ts';
 import { amount, keyCount, Progress } from '../../progress.ts';
 import { limitsOf } from '../../revision-limits.ts';
 import { failureOf, type Session } from '../../session.ts';
@@ -83,11 +84,7 @@ export async function runUndo(
 ): Promise<number> {
   const { out } = session;
   const { dryRun = false, note: reason } = options;
-  const reasonBytes = Buffer.byteLength(reason ?? '');
-  if (reasonBytes > MAX_REASON_BYTES)
-    throw new UsageError(
-      `--note has ${reasonBytes} bytes; at most ${MAX_REASON_BYTES} are allowed`,
-    );
+  refuseLongNote(reason, MAX_REASON_BYTES);
   const plan = new SavedPlan(await limitsOf(session));
   try {
     out.note(`${title}${session.context ? `, in the context "${session.context.name}"` : ''}.`);
