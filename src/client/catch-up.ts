@@ -32,7 +32,7 @@ export function catchUpOf(
 function snapshotSentTo(member: Member, reports: readonly MemberReport[]): CatchUp | undefined {
   for (const { id, report } of reports) {
     for (const { bytes, direction, expectedBytes, peer, slot } of report?.transfers ?? []) {
-      // Skip finished snapshot transfers, which the sender keeps reporting for a while.
+      // A sender of version 0.8.0 keeps reporting a finished transfer for a while.
       const isOver = member.reachable ? member.appliedUpTo >= slot : bytes === expectedBytes;
       if (direction !== 'to' || peer !== member.id || isOver) continue;
       return { type: 'snapshot', from: id, bytes, expectedBytes };

@@ -113,17 +113,18 @@ export class SnapshotSender {
     this.#options = options;
   }
 
-  get sent(): readonly SnapshotProgress[] {
-    return Array.from(this.#sendings, ([to, sending]) => {
-      const { next, view } = sending;
-      return {
-        to,
-        slot: view.slot,
-        records: next.records,
-        bytes: next.bytes,
-        ...estimateOf(sending),
-      };
+  /** The unfinished transfers. A snapshot stays open for a while after its last chunk. */
+  get progress(): readonly SnapshotProgress[] {
+    const unfinished = [...this.#sendings.values()].filter(({ isDone }) => !isDone);
+    return unfinished.map((sending) => {
+      const { next, to, view } = sending;
+      const { bytes, records } = next;
+      return { to, slot: view.slot, records, bytes, ...estimateOf(sending) };
     });
+  }
+
+  get hasOpenSnapshots(): boolean {
+    return this.#sendings.size > 0;
   }
 
   /**

@@ -180,7 +180,7 @@ export class Snapshots {
   }
 
   get transfers(): readonly SnapshotTransfer[] {
-    const sent = (this.#sender?.sent ?? []).map(({ to, ...progress }): SnapshotTransfer => ({
+    const sent = (this.#sender?.progress ?? []).map(({ to, ...progress }): SnapshotTransfer => ({
       direction: 'to',
       peer: to,
       ...progress,
@@ -210,7 +210,7 @@ export class Snapshots {
     this.#sender?.tick();
     this.#receiver?.tick();
     this.#pullToRebuild();
-    const isBusy = (this.#sender?.sent.length ?? 0) > 0 || this.#receiver !== undefined;
+    const isBusy = this.#sender?.hasOpenSnapshots === true || this.#receiver !== undefined;
     if (isBusy || this.#rebuild !== undefined) return;
     this.#stopTicks?.();
     this.#stopTicks = undefined;

@@ -29,7 +29,7 @@ test('a receiver is refused if the read hangs, however short `idleMs` is', async
   const request = { epoch: 1, above: 0, id: '', index: 0, after: new Uint8Array(0), maxBytes: 9 };
   sender.serve(2, request, (answer) => answers.push(answer));
   // The caller stops ticking once nothing is being sent.
-  while (answers.length === 0 && sender.sent.length > 0 && time.nowMs() < 10_000) {
+  while (answers.length === 0 && sender.hasOpenSnapshots && time.nowMs() < 10_000) {
     time.after(100, () => sender.tick());
     time.step();
   }

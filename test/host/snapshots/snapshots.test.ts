@@ -70,6 +70,19 @@ describe('a replica that lacks trimmed slots', () => {
     expect(world.host(away).status()).toMatchObject({ ready: true, transfers: [] });
   });
 
+  test('is not listed by the sender once the last chunk is sent', () => {
+    const world = worldOf();
+    const away = leftBehind(world);
+    world.replica(away).start();
+    const sent = () =>
+      world.replicas
+        .flatMap(({ host }) => host?.status().transfers ?? [])
+        .filter(({ direction }) => direction === 'to');
+    world.until(() => sent().length > 0, 'a transfer');
+    world.until(() => isLevel(world), 'a common state', 20_000);
+    expect(sent()).toEqual([]);
+  });
+
   test('appears in the event streams of both replicas, which continue after the restart', () => {
     const world = worldOf();
     const away = leftBehind(world);
