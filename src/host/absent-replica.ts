@@ -31,6 +31,7 @@ export function absentReplica({ access, reason, replicaId, warning }: Absence): 
     read: (_options, done) => done({ type: 'refused', reason: 'notReady' }),
     isRemoved: () => false,
     deciders: nothing,
+    membership: nothing,
     transferLeadership: (_to, done) => done(NOT_APPLIED),
     changeMembership: (_order, _dryRun, done) => done(NOT_APPLIED),
     backup: (_options, done) => done({ type: 'notDone', reason: 'notReady' }),

@@ -19,7 +19,7 @@ import type { Quotas } from '../kv/quotas/quota.ts';
 import type { Ballot, ReplicaId } from '../paxos/ballot.ts';
 import type { Slot } from '../paxos/command.ts';
 import type { Level } from '../paxos/cluster-level.ts';
-import type { Epoch } from '../paxos/membership.ts';
+import type { Epoch, Membership } from '../paxos/membership.ts';
 import type {
   RequestedChange,
   MembershipOutcome,
@@ -105,6 +105,8 @@ export interface ReplicaApi {
    * not know them yet.
    */
   deciders(): QuorumReport | undefined;
+  /** The members of the current epoch; `undefined` if this replica does not know them yet. */
+  membership(): Membership | undefined;
   transferLeadership(to: ReplicaId, done: (outcome: TransferOutcome) => void): void;
   /** Requests a membership change from any replica. The leader decides within a few seconds. */
   changeMembership(

@@ -235,6 +235,10 @@ export class MemoryReplica implements ReplicaApi {
     return { voters: MEMBERS, nonVoting: [], quorums, reachable: [1, 2], tolerates: 1 };
   }
 
+  membership(): undefined {
+    return undefined;
+  }
+
   changeMembership(
     order: RequestedChange,
     dryRun: boolean,

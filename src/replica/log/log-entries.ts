@@ -7,6 +7,7 @@ import type { Command, EpochProposal, Slot } from '../../paxos/command.ts';
 import type { CoreState } from '../../paxos/core-state.ts';
 import type { Replica } from '../replica.ts';
 import type { Epoch } from '../../paxos/membership.ts';
+import type { SlotResults } from './command-results.ts';
 
 export interface LogEntry {
   readonly slot: Slot;
@@ -16,6 +17,8 @@ export interface LogEntry {
   readonly command: Command;
   /** The replicas that are known to have accepted this entry. */
   readonly acceptedBy: readonly ReplicaId[];
+  /** What became of its commands, if this replica has applied them and still remembers. */
+  readonly results?: SlotResults | undefined;
 }
 
 export type LogResult =
@@ -49,7 +52,7 @@ export function logEntries(
   const to = Math.min(range.to, range.from + LOG_SLOTS - 1);
   const fromDisk = Math.min(to, applied) - range.from + 1;
   if (fromDisk <= 0) {
-    done({ type: 'entries', entries: fromMemory(core, range.from, to) });
+    done({ type: 'entries', entries: fromMemory(replica, range.from, to) });
     return;
   }
   const { from, maxBytes } = range;
@@ -58,27 +61,29 @@ export function logEntries(
       done({ type: 'failed', error });
       return;
     }
-    const entries = proposals.map((proposal) => entryOf(core, proposal));
+    const entries = proposals.map((proposal) => entryOf(replica, proposal));
     const isWhole = proposals.length === fromDisk;
-    const above = isWhole ? fromMemory(core, from + fromDisk, to) : [];
+    const above = isWhole ? fromMemory(replica, from + fromDisk, to) : [];
     done({ type: 'entries', entries: [...entries, ...above] });
   });
 }
 
-function fromMemory(core: CoreState, from: Slot, to: Slot): LogEntry[] {
+function fromMemory(replica: Replica, from: Slot, to: Slot): LogEntry[] {
   const entries: LogEntry[] = [];
   for (let slot = from; slot <= to; slot += 1) {
-    const accepted = core.acceptor.accepted.get(slot);
+    const accepted = replica.core.acceptor.accepted.get(slot);
     if (accepted === undefined) break;
-    entries.push(entryOf(core, { slot, ...accepted }));
+    entries.push(entryOf(replica, { slot, ...accepted }));
   }
   return entries;
 }
 
-function entryOf(core: CoreState, { epoch, slot, ballot, command }: EpochProposal): LogEntry {
+function entryOf(replica: Replica, { epoch, slot, ballot, command }: EpochProposal): LogEntry {
+  const { core } = replica;
   const { appliedUpTo, chosenUpTo } = core.learner;
   const state = slot <= appliedUpTo ? 'applied' : slot <= chosenUpTo ? 'chosen' : 'accepted';
-  return { slot, epoch, ballot, state, command, acceptedBy: acceptedBy(core, slot) };
+  const results = replica.results.of(slot);
+  return { slot, epoch, ballot, state, command, acceptedBy: acceptedBy(core, slot), results };
 }
 
 /** The leader knows the votes for recent slots. Any other replica knows only its own. */
