@@ -34,7 +34,7 @@ export class Journal {
       why: explain(why, this.#language),
       ...(chosen && { chosen: chosen.value }),
       ...(chosen?.slot !== undefined && { slot: chosen.slot }),
-      ...(chosen?.isSecond === true && { isSecondValue: true }),
+      ...(chosen?.isSecond === true && { isSecondValue: true, firstValue: chosen.firstValue }),
       ...(learned !== undefined && { learned }),
       ...(refusal !== undefined && { refusal }),
       ...(response && { response }),

@@ -70,4 +70,6 @@ export interface Choice {
   readonly slot?: number;
   /** True if a different value was already chosen, which violates safety. */
   readonly isSecond: boolean;
+  /** The value that was chosen first in this slot. */
+  readonly firstValue: string;
 }

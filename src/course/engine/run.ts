@@ -126,6 +126,8 @@ export interface Moment {
   readonly slot?: number;
   /** True if a different value was already chosen, which violates safety. */
   readonly isSecondValue?: boolean;
+  /** That other value. */
+  readonly firstValue?: string;
   /** The value learned in this event, by the message's receiver or by the process that acted. */
   readonly learned?: string;
   readonly response?: ClientResponse;

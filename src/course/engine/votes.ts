@@ -27,7 +27,7 @@ export class Votes {
     const before = this.chosenIn(slot);
     if (voters.size < quorum || before.includes(value)) return undefined;
     this.#chosen.set(slot ?? 0, [...before, value]);
-    const choice = { value, isSecond: before.length > 0 };
+    const choice = { value, isSecond: before.length > 0, firstValue: before[0] ?? value };
     return slot === undefined ? choice : { ...choice, slot };
   }
 

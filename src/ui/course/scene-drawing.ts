@@ -12,7 +12,7 @@ export const ROLE_NAMES = texts(
 const TEXT = texts(
   {
     chosen: (value: string) => `'${value}' is chosen`,
-    second: (value: string) => `'${value}' is chosen as well`,
+    second: (value: string, first: string) => `'${value}' is chosen as well as '${first}'`,
     inSlot: (slot: number) => `Slot ${slot}: `,
     learns: (who: string, value: string) => `${who} learns '${value}'`,
     lost: 'lost',
@@ -20,7 +20,7 @@ const TEXT = texts(
   },
   {
     chosen: (value) => `'${value}' 被选定`,
-    second: (value) => `'${value}' 也被选定了`,
+    second: (value, first) => `'${first}' 之后，'${value}' 也被选定了`,
     inSlot: (slot) => `槽位 ${slot}：`,
     learns: (who, value) => `${who} 已获知 '${value}'`,
     lost: '丢失',
@@ -99,7 +99,7 @@ export function markOf(moment: Moment, scene: Cast): Mark | undefined {
   if (chosen !== undefined) {
     const where = slot === undefined ? '' : words.inSlot(slot);
     return isSecondValue === true
-      ? { kind: 'alarm', text: where + words.second(chosen) }
+      ? { kind: 'alarm', text: where + words.second(chosen, moment.firstValue ?? '') }
       : { kind: 'chosen', text: where + words.chosen(chosen) };
   }
   if (response !== undefined) return { kind: 'learned', text: response.text };

@@ -45,10 +45,9 @@ function verdictOf(scene: Scene): {
   const value = choices[0]?.chosen ?? log.find(({ chosen }) => chosen !== undefined)?.chosen;
   if (value === undefined) return { kind: 'open', text: words.nothing };
   const second = choices.find(({ isSecondValue }) => isSecondValue === true);
-  if (second?.chosen !== undefined) {
-    const first = log.find(({ slot }) => slot === second.slot)?.chosen ?? value;
+  if (second?.chosen !== undefined && second.firstValue !== undefined) {
     const where = second.slot === undefined ? '' : words.inSlot(second.slot);
-    return { kind: 'alarm', text: words.two(first, second.chosen) + where };
+    return { kind: 'alarm', text: words.two(second.firstValue, second.chosen) + where };
   }
   if (isLog(scene)) {
     const slots = log.filter(({ chosen }) => chosen !== undefined).map(({ slot }) => slot);

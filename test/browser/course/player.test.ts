@@ -135,7 +135,7 @@ describe.skipIf(!hasBrowser)('the player', () => {
       await action(tab, 'Restart', who);
     }
     await propose('咖啡');
-    await button(tab, "'咖啡' is chosen as well").click();
+    await button(tab, "'咖啡' is chosen as well as 'tea'").click();
     expect(await textOf(tab, 'verdict')).toBe("Two values are chosen: 'tea' and '咖啡'.");
     await button(tab, 'Back').click();
     expect(await textOf(tab, 'verdict')).toContain("'tea' is chosen.");
