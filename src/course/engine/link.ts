@@ -73,12 +73,15 @@ const SETTING_LETTERS = {
   hasFullBallots: 'F',
   hasClients: 'C',
   keepsVotes: 'K',
+  hasOldDisks: 'O',
+  hasNewcomer: 'N',
 } as const;
 
+const FLAGS = ['hasFullBallots', 'hasClients', 'keepsVotes', 'hasOldDisks', 'hasNewcomer'] as const;
 const MAX_ACTORS = 12;
 
 export function encodeSetting(setting: Setting): readonly string[] {
-  const { actors, backOff, hasFullBallots, hidden = [], rounds = {}, travelTicks = {} } = setting;
+  const { actors, backOff, hidden = [], rounds = {}, travelTicks = {} } = setting;
   const lists = [
     [SETTING_LETTERS.actors, actors],
     [SETTING_LETTERS.rounds, Object.entries(rounds).flat()],
@@ -90,9 +93,7 @@ export function encodeSetting(setting: Setting): readonly string[] {
     ...lists
       .filter(([, words]) => words.length > 0)
       .map(([letter, words]) => partOf(letter, words)),
-    ...(hasFullBallots === true ? [SETTING_LETTERS.hasFullBallots] : []),
-    ...(setting.hasClients === true ? [SETTING_LETTERS.hasClients] : []),
-    ...(setting.keepsVotes === true ? [SETTING_LETTERS.keepsVotes] : []),
+    ...FLAGS.filter((flag) => setting[flag] === true).map((flag) => SETTING_LETTERS[flag]),
   ];
 }
 
@@ -109,15 +110,14 @@ function decodeSetting(parts: readonly string[]): Setting | undefined {
     return undefined;
   if (backOff === undefined && backOffWordsHere.length > 0) return undefined;
   const hidden = listOf(SETTING_LETTERS.hidden);
+  const flags = FLAGS.filter((flag) => parts.includes(SETTING_LETTERS[flag]));
   return {
     actors,
     ...(Object.keys(rounds).length > 0 && { rounds }),
     ...(Object.keys(travelTicks).length > 0 && { travelTicks }),
     ...(hidden.length > 0 && { hidden }),
     ...(backOff && { backOff }),
-    ...(parts.includes(SETTING_LETTERS.hasFullBallots) && { hasFullBallots: true }),
-    ...(parts.includes(SETTING_LETTERS.hasClients) && { hasClients: true }),
-    ...(parts.includes(SETTING_LETTERS.keepsVotes) && { keepsVotes: true }),
+    ...Object.fromEntries(flags.map((flag) => [flag, true])),
   };
 }
 
@@ -166,6 +166,9 @@ const ACTION_LETTERS: Readonly<Record<Action['type'], string>> = {
   show: 'v',
   write: 'a',
   read: 'r',
+  copy: 'f',
+  restore: 'h',
+  replace: '_',
 };
 const TYPES = new Map(Object.entries(ACTION_LETTERS).map(([type, letter]) => [letter, type]));
 /** Maximum ticks per action: enough for a long scenario, few enough to replay instantly. */
@@ -206,6 +209,9 @@ function wordsIn(action: Action): readonly (string | number)[] {
     case 'retransmit':
     case 'ask':
     case 'read':
+    case 'copy':
+    case 'restore':
+    case 'replace':
       return [action.who];
     case 'tick':
       return [action.who, action.ticks ?? 1];
@@ -282,6 +288,9 @@ function decodeAction(type: string | undefined, words: readonly string[]): Actio
     case 'retransmit':
     case 'ask':
     case 'read':
+    case 'copy':
+    case 'restore':
+    case 'replace':
       return { type, who: first };
     case 'tick': {
       const ticks = ticksOf(second);

@@ -2,6 +2,8 @@
 import type { Ballot } from '../../paxos/ballot.ts';
 import type { Command, EpochProposal, Slot } from '../../paxos/command.ts';
 import type { Message } from '../../paxos/messages.ts';
+import { showVoters } from './members.ts';
+import type { WriteCounts } from './old-disks.ts';
 
 /**
  * Simulated catch-up messages, with which a lagging replica fetches chosen slots from a peer. The
@@ -17,7 +19,7 @@ interface Forward {
   readonly bytes: Uint8Array;
 }
 
-export type LogMessage = Message | Fetching | Forward;
+export type LogMessage = (Message | Fetching | Forward) & { readonly counts?: WriteCounts };
 
 export function showMessage(message: LogMessage, show: (ballot: Ballot) => string): string {
   switch (message.type) {
@@ -66,6 +68,6 @@ export function showCommand(command: Command): string {
 
 export function plainCommand(command: Command): string {
   if (command.type === 'noop') return 'NOOP';
-  if (command.type === 'stop') return `stop of epoch ${command.membership.epoch - 1}`;
+  if (command.type === 'stop') return `STOP ${showVoters(command.membership)}`;
   return new TextDecoder().decode(command.bytes);
 }

@@ -11,11 +11,10 @@ import {
   CLIENT,
   type Moment,
   type Rule,
-  RULES,
+  rulesOf,
   type Scene,
   type Setting,
   type Table,
-  VOTING_RULES,
 } from './run.ts';
 import { possibleActions } from './possible.ts';
 import type { Order, Processes, Reaction, Typed } from './processes.ts';
@@ -32,6 +31,8 @@ const BREAKING = {
   promise: 'breaksPromise',
   bind: 'breaksBind',
   bound: 'breaksBound',
+  suspect: 'breaksSuspect',
+  stop: 'breaksStop',
 } as const;
 
 interface InFlight<Message> extends Link {
@@ -73,7 +74,7 @@ export class Network<Message extends Typed> {
     this.#processes = processes;
     this.#setting = setting;
     this.#words = words;
-    this.#rules = setting.hasClients === true ? RULES : VOTING_RULES;
+    this.#rules = rulesOf(setting);
     this.#hidden = new Set(setting.hidden);
     this.#journal = new Journal(words.language);
     if (setting.backOff !== undefined) this.#retries.set(setting.backOff);
@@ -126,6 +127,9 @@ export class Network<Message extends Typed> {
         return this.#repeat(action.ticks, () => this.#tick(action.who));
       case 'retransmit':
       case 'ask':
+      case 'copy':
+      case 'restore':
+      case 'replace':
         return this.#order(action.who, { verb: action.type, value: undefined, to: [] });
       case 'deliver':
       case 'drop':

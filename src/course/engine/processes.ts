@@ -35,7 +35,17 @@ export interface Processes<Message extends Typed> {
   };
 }
 
-export type Verb = 'propose' | 'campaign' | 'retransmit' | 'ask' | 'tick' | 'write' | 'read';
+export type Verb =
+  | 'propose'
+  | 'campaign'
+  | 'retransmit'
+  | 'ask'
+  | 'tick'
+  | 'write'
+  | 'read'
+  | 'copy'
+  | 'restore'
+  | 'replace';
 
 /** A command for a simulated process, such as `propose` or `tick`. */
 export interface Order {

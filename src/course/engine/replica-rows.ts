@@ -1,19 +1,13 @@
 /** Formats each replica's state as table rows, and all the replicas' logs as a grid. */
 import type { Ballot } from '../../paxos/ballot.ts';
-import type { EpochProposal, Slot } from '../../paxos/command.ts';
 import type { CoreState } from '../../paxos/core-state.ts';
 import { readBound } from '../../paxos/reads/read-bound.ts';
 import { plainCommand } from './log-messages.ts';
+import { showVoters, standingOf } from './members.ts';
+import type { Disk } from './replica-disk.ts';
 import type { Cell, Row, Scene } from './run.ts';
 import type { Votes } from './votes.ts';
 import type { Words } from './words.ts';
-
-/** A replica's simulated disk, which survives restarts. Every write is durable immediately. */
-export interface Disk {
-  readonly promised: Ballot;
-  readonly proposals: ReadonlyMap<Slot, EpochProposal>;
-  readonly chosenUpTo: Slot;
-}
 
 export interface Replica {
   readonly core: CoreState;
@@ -35,7 +29,11 @@ export function replicaRows(
   const isDurable = disk.promised.round >= promised.round;
   const isLogDurable = disk.chosenUpTo >= core.learner.chosenUpTo;
   return [
-    { name: rows.role, value: `${roles[core.role.name]}${ballotOf(core, show)}`, isDurable: false },
+    {
+      name: rows.role,
+      value: `${roles[standingOf(core) ?? core.role.name]}${ballotOf(core, show)}`,
+      isDurable: false,
+    },
     { name: rows.promised, value: promised.round === 0 ? NONE : show(promised), isDurable },
     { name: rows.chosenUpTo, value: String(core.learner.chosenUpTo), isDurable: isLogDurable },
     { name: rows.executed, value: executed.join(' ') || NONE, isDurable: isLogDurable },
@@ -53,6 +51,14 @@ export function readBoundRow(
   return { name: rows.readBound, value, isDurable: false };
 }
 
+export function writesRow({ disk }: Replica, { rows }: Words): Omit<Row, 'isNew'> {
+  return { name: rows.writes, value: String(disk.writes), isDurable: true };
+}
+
+export function votersRow({ core }: Replica, { rows }: Words): Omit<Row, 'isNew'> {
+  return { name: rows.voters, value: showVoters(core.membership), isDurable: true };
+}
+
 function ballotOf({ role }: CoreState, show: ShowBallot): string {
   return 'ballot' in role ? ` (${show(role.ballot)})` : '';
 }
@@ -65,9 +71,14 @@ export function logOf(
   const last = Math.max(0, ...[...replicas.values()].map(({ core }) => core.acceptor.highestSlot));
   return Array.from({ length: last }, (_, index) => {
     const slot = index + 1;
-    const [chosen] = votes.chosenIn(slot);
+    const [chosen, alsoChosen] = votes.chosenIn(slot);
     const cells = [...replicas].map(([who, replica]) => cellOf(who, replica, slot, show));
-    return { slot, ...(chosen === undefined ? {} : { chosen }), cells };
+    return {
+      slot,
+      ...(chosen === undefined ? {} : { chosen }),
+      ...(alsoChosen === undefined ? {} : { alsoChosen }),
+      cells,
+    };
   });
 }
 

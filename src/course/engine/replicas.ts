@@ -1,35 +1,50 @@
 /** Simulated Multi-Paxos replicas (R1, R2...), each running the server's real Paxos core. */
-import { assert } from '../../runtime/assert.ts';
+import { assert, missing } from '../../runtime/assert.ts';
 import { type Ballot, formatBallot, isHigher, ZERO_BALLOT } from '../../paxos/ballot.ts';
 import type { Slot } from '../../paxos/command.ts';
 import { DEFAULT_CORE_LIMITS } from '../../paxos/core-limits.ts';
-import { NOTHING_RECOVERED } from '../../paxos/core-state.ts';
+import type { CoreState } from '../../paxos/core-state.ts';
 import { startCore } from '../../paxos/core.ts';
 import type { Effect, Input, LogRecord } from '../../paxos/effects.ts';
 import { hasUnannounced } from '../../paxos/leadership/heartbeats.ts';
 import { canPropose } from '../../paxos/phase2.ts';
-import { majorities, type Membership } from '../../paxos/membership.ts';
-import { tellReplica, whyBroken } from './rule-breaking.ts';
+import { mayCampaign } from '../../paxos/lost-votes/suspect.ts';
+import { isVoter, type Membership } from '../../paxos/membership.ts';
+import { canStop, startNextEpoch } from '../../paxos/reconfiguration/epochs.ts';
+import { changeTo, tellReplica, whyBroken } from './rule-breaking.ts';
 import { Clients } from './clients.ts';
 import { type LogMessage, plainCommand, showCommand, showMessage } from './log-messages.ts';
+import { firstMembership, idOf, nextMembership, showVoters, standingOf } from './members.ts';
+import { countsFor, lossOf, withPeerCount } from './old-disks.ts';
 import type { Actor, Office, Row, Rule, Scene, Setting } from './run.ts';
 import type { Choice, Order, Processes, Reaction, Verb } from './processes.ts';
-import { type Disk, logOf, readBoundRow, type Replica, replicaRows } from './replica-rows.ts';
+import { type Disk, emptyDisk, recoveredFrom, written } from './replica-disk.ts';
+import {
+  logOf,
+  readBoundRow,
+  type Replica,
+  replicaRows,
+  votersRow,
+  writesRow,
+} from './replica-rows.ts';
 import { whyServing } from './why-clients.ts';
 import { whyReplica } from './why-log.ts';
+import { whyServer } from './why-server.ts';
 import { Votes } from './votes.ts';
 import type { Reason } from './why.ts';
 import type { Words } from './words.ts';
 
-const EMPTY_DISK: Disk = { promised: ZERO_BALLOT, proposals: new Map(), chosenUpTo: 0 };
+type Sent = Reaction<LogMessage>['sends'][number];
 
 export class Replicas implements Processes<LogMessage> {
   readonly actors: readonly Actor[];
+  /** The membership of the first epoch. */
   readonly #membership: Membership;
   readonly #setting: Setting;
   readonly #words: Words;
   readonly #showBallot: (ballot: Ballot) => string;
   readonly #replicas = new Map<string, Replica>();
+  readonly #copies = new Map<string, Disk>();
   readonly #votes = new Votes();
   readonly #clients: Clients;
   /** The forwarded commands that were proposed. Like the server, a leader ignores a copy. */
@@ -46,12 +61,12 @@ export class Replicas implements Processes<LogMessage> {
     this.#words = words;
     this.#showBallot = (ballot) =>
       hasFullBallots === true ? formatBallot(ballot) : String(ballot.round);
-    this.#membership = membershipOf(setting);
+    this.#membership = firstMembership(setting);
     this.#clients = new Clients(words);
     for (const name of actors) {
       const round = rounds?.[name];
       const promised = round === undefined ? ZERO_BALLOT : { round, leader: idOf(name) };
-      this.#start(name, { ...EMPTY_DISK, promised });
+      this.#start(name, { ...emptyDisk(this.#membership), promised });
     }
   }
 
@@ -65,37 +80,62 @@ export class Replicas implements Processes<LogMessage> {
 
   verbsOf(name: string): readonly Verb[] {
     const { core } = this.#of(name);
-    if (this.#setting.hasClients !== true) {
-      return canPropose(core) ? ['propose', 'campaign', 'tick'] : ['campaign', 'tick'];
-    }
-    const canWrite = canPropose(core) || (core.election.leader ?? core.self) !== core.self;
-    return canWrite ? ['write', 'read', 'campaign', 'tick'] : ['read', 'campaign', 'tick'];
+    const { hasClients, hasOldDisks } = this.#setting;
+    const hasLeader = (core.election.leader ?? core.self) !== core.self;
+    const offers: readonly (readonly [Verb, boolean])[] = [
+      ['propose', hasClients !== true && (canPropose(core) || hasStopped(core))],
+      ['write', hasClients === true && (canPropose(core) || hasLeader)],
+      ['read', hasClients === true],
+      ['campaign', mayCampaign(core)],
+      ['tick', true],
+      ['copy', hasOldDisks === true],
+      ['restore', this.#copies.has(name)],
+      ['replace', canStop(core) && nextMembership(core.membership) !== undefined],
+    ];
+    return offers.flatMap(([verb, isOffered]) => (isOffered ? [verb] : []));
   }
 
-  action(name: string, { atDelay = 0, value, verb }: Order): Reaction<LogMessage> {
+  action(name: string, { atDelay = 0, value = '', verb }: Order): Reaction<LogMessage> {
     const request = { at: name, since: atDelay };
     if (verb === 'campaign') return this.#step(name, { type: 'campaign' });
     if (verb === 'tick') return this.#step(name, { type: 'tick', diskStalled: false });
+    if (verb === 'copy' || verb === 'restore') return this.#handleDisk(name, verb);
+    if (verb === 'replace') return this.#replace(name);
     if (verb === 'read')
       return this.#step(name, { type: 'read', nonce: this.#clients.read(request) });
     const bytes = new TextEncoder().encode(value);
     if (verb === 'write') this.#clients.write(request, bytes);
     const { core } = this.#of(name);
     if (canPropose(core)) return this.#step(name, { type: 'propose', bytes });
+    if (hasStopped(core)) {
+      const why = { name: 'isStopped', who: name, value } as const;
+      return { sends: [], facts: [this.#words.refuses(name)], why };
+    }
     const sends = [
       { to: `R${core.election.leader}`, message: { type: 'forward', bytes } as const },
     ];
     return { sends, facts: [], why: { name: 'forwards', who: name } };
   }
 
+  /** Like the server, a replica checks for lost writes before it looks at the message. */
   receive(name: string, sender: string, message: LogMessage): Reaction<LogMessage> {
-    const from = idOf(sender);
-    if (message.type === 'forward') return this.#proposeFor(name, from, message.bytes);
-    if (message.type === 'fetch') return this.#answerFetch(name, sender, message.from);
-    if (message.type === 'fetched') {
-      return this.#step(name, { type: 'fetched', from, proposals: message.proposals });
-    }
-    return this.#step(name, { type: 'message', from, message });
+    const { counts } = message;
+    if (counts === undefined) return this.#handle(name, sender, message);
+    const replica = this.#of(name);
+    const loss = lossOf(replica.disk, counts);
+    const turnsSuspect = loss !== undefined && !this.#broken.has('suspect');
+    const disk = withPeerCount(replica.disk, sender, counts);
+    this.#replicas.set(name, {
+      ...replica,
+      disk: turnsSuspect ? { ...disk, isSuspect: true } : disk,
+    });
+    if (turnsSuspect) this.#step(name, { type: 'suspect' });
+    const reaction = this.#handle(name, sender, message);
+    if (loss === undefined) return reaction;
+    const parts = { who: name, value: sender, ...loss };
+    if (!turnsSuspect) return { ...reaction, why: { name: 'ignoresLoss', ...parts } };
+    const facts = [this.#words.turnsSuspect(name, loss.have, loss.need), ...reaction.facts];
+    return { ...reaction, facts, why: { name: 'turnsSuspect', ...parts } };
   }
 
   /** Crashes a replica. Its peers see the connections close, unless crashes are silent. */
@@ -115,7 +155,7 @@ export class Replicas implements Processes<LogMessage> {
   }
 
   wipe(name: string): void {
-    this.#start(name, EMPTY_DISK);
+    this.#start(name, emptyDisk(this.#membership));
   }
 
   show(message: LogMessage): string {
@@ -125,12 +165,18 @@ export class Replicas implements Processes<LogMessage> {
   rowsOf(name: string): readonly Omit<Row, 'isNew'>[] {
     const replica = this.#of(name);
     const rows = replicaRows(replica, this.#words, this.#showBallot);
-    if (this.#setting.hasClients !== true) return rows;
+    const { hasClients, hasNewcomer, hasOldDisks } = this.#setting;
+    if (hasOldDisks === true) return rows.toSpliced(1, 0, writesRow(replica, this.#words));
+    if (hasNewcomer === true) return rows.toSpliced(1, 0, votersRow(replica, this.#words));
+    if (hasClients !== true) return rows;
     return rows.toSpliced(-1, 0, readBoundRow(replica, this.#words, this.#broken.has('bound')));
   }
 
   officeOf(name: string): Office {
-    const { election, role } = this.#of(name).core;
+    const { core } = this.#of(name);
+    const { election, role } = core;
+    const standing = standingOf(core);
+    if (standing !== undefined) return { role: role.name, timer: 0, standing };
     const left = 1 - election.ticksSinceLeader / election.timeoutTicks;
     return { role: role.name, timer: role.name === 'follower' ? Math.max(0, left) : 0 };
   }
@@ -148,22 +194,17 @@ export class Replicas implements Processes<LogMessage> {
   }
 
   #start(name: string, disk: Disk): void {
-    const { chosenUpTo, promised, proposals } = disk;
     const { core, effects } = startCore({
       self: idOf(name),
-      membership: this.#membership,
+      membership: disk.membership,
       limits: {
         ...DEFAULT_CORE_LIMITS,
         // Only clients gain from it. Saved links name messages by number, so none may be added.
         announcesNoop: this.#setting.hasClients === true,
         ...this.#setting.limits,
       },
-      recovered: {
-        ...NOTHING_RECOVERED,
-        promised,
-        chosenUpTo,
-        proposals: [...proposals.values()].toSorted((a, b) => a.slot - b.slot),
-      },
+      recovered: recoveredFrom(disk),
+      isSuspect: disk.isSuspect,
       seed: idOf(name) + (this.#setting.seed ?? 0),
       firstNonce: 1,
       nowMs: 0,
@@ -176,6 +217,30 @@ export class Replicas implements Processes<LogMessage> {
     const replica = this.#replicas.get(name);
     assert(replica !== undefined, `${name} is a replica`);
     return replica;
+  }
+
+  #handle(name: string, sender: string, message: LogMessage): Reaction<LogMessage> {
+    const from = idOf(sender);
+    if (message.type === 'forward') return this.#proposeFor(name, from, message.bytes);
+    if (message.type === 'fetch') return this.#answerFetch(name, sender, message.from);
+    if (message.type === 'fetched') {
+      return this.#step(name, { type: 'fetched', from, proposals: message.proposals });
+    }
+    return this.#step(name, { type: 'message', from, message });
+  }
+
+  #handleDisk(who: string, verb: 'copy' | 'restore'): Reaction<LogMessage> {
+    if (verb === 'copy') this.#copies.set(who, this.#of(who).disk);
+    else this.#start(who, this.#copies.get(who) ?? missing('a copy of the disk'));
+    const facts = [this.#words.diskWrites(who, this.#of(who).disk.writes)];
+    return { sends: [], facts, why: { name: verb === 'copy' ? 'copies' : 'restores', who } };
+  }
+
+  #replace(who: string): Reaction<LogMessage> {
+    const next = nextMembership(this.#of(who).core.membership) ?? missing('a newcomer');
+    const input = changeTo(this.#broken, next);
+    const name = input.type === 'stop' ? 'proposesStop' : 'proposesChange';
+    return { ...this.#step(who, input), why: { name, who, value: showVoters(next) } };
   }
 
   #proposeFor(who: string, follower: number, bytes: Uint8Array): Reaction<LogMessage> {
@@ -194,18 +259,18 @@ export class Replicas implements Processes<LogMessage> {
     const proposals = [...disk.proposals.values()]
       .filter(({ slot }) => slot >= from && slot <= core.learner.chosenUpTo)
       .toSorted((a, b) => a.slot - b.slot);
-    const sends = [{ to, message: { type: 'fetched', proposals } as const }];
+    const sends = [this.#addressed(name, to, { type: 'fetched', proposals })];
     return { sends, facts: [], why: { name: 'logFetches', who: name } };
   }
 
   /** Steps a replica. Messages to itself, such as its own vote, are delivered immediately. */
   #step(name: string, input: Input): Reaction<LogMessage> {
     const effects: Effect[] = [];
-    const before = this.#of(name).core.role.name;
+    const before = { ...this.#of(name).core };
     const inputs = [input];
     for (let next = inputs.shift(); next !== undefined; next = inputs.shift()) {
       const { core, disk, executed } = this.#of(name);
-      const told = tellReplica(this.#broken, core, next);
+      const told = inCurrentEpoch(tellReplica(this.#broken, core, next));
       this.#replicas.set(name, {
         core: told.core,
         disk: this.#broken.has('remember') ? disk : written(disk, told.effects),
@@ -220,10 +285,12 @@ export class Replicas implements Processes<LogMessage> {
       }
     }
     const why =
+      whyServer(name, before, input, effects) ??
       whyServing(name, this.#of(name).core, input, effects) ??
-      whyReplica(name, input, effects, before);
+      whyReplica(name, input, effects, before.role.name);
     const reaction = this.#react(name, effects, why);
-    const hasSteppedDown = before === 'leader' && this.#of(name).core.role.name !== 'leader';
+    const hasSteppedDown =
+      before.role.name === 'leader' && this.#of(name).core.role.name !== 'leader';
     if (!hasSteppedDown) return reaction;
     return { ...reaction, facts: [this.#words.stepsDown(name), ...reaction.facts] };
   }
@@ -239,6 +306,9 @@ export class Replicas implements Processes<LogMessage> {
     }
     const executed = commandsIn(effects).join(' ');
     if (executed !== '') facts.push(this.#words.executes(name, executed));
+    const ended = effects.find((effect) => effect.type === 'epochEnded');
+    if (ended !== undefined) facts.push(this.#words.newVoters(name, showVoters(ended.membership)));
+    if (why.name === 'suspectIsSilent') facts.push(this.#words.staysSilent(name));
     const progress = this.#clients.advance(name, effects, this.#of(name).executed);
     facts.push(...progress.flatMap(({ fact }) => fact ?? []));
     const main = progress.find(({ answer }) => answer?.isStale === true) ?? progress.at(-1);
@@ -262,12 +332,17 @@ export class Replicas implements Processes<LogMessage> {
     return isHigher(promised, ballot) ? hasPromised(this.#showBallot(promised)) : hasLeader;
   }
 
-  #sent(name: string, effect: Effect): { to: string; message: LogMessage }[] {
+  #sent(name: string, effect: Effect): readonly Sent[] {
     if (effect.type === 'fetch') {
-      return [{ to: `R${effect.to}`, message: { type: 'fetch', from: effect.from } }];
+      return [this.#addressed(name, `R${effect.to}`, { type: 'fetch', from: effect.from })];
     }
     if (effect.type !== 'send' || effect.to === idOf(name)) return [];
-    return [{ to: `R${effect.to}`, message: effect.message }];
+    return [this.#addressed(name, `R${effect.to}`, effect.message)];
+  }
+
+  #addressed(from: string, to: string, message: LogMessage): Sent {
+    if (this.#setting.hasOldDisks !== true) return { to, message };
+    return { to, message: { ...message, counts: countsFor(this.#of(from).disk, to) } };
   }
 
   #fact(name: string, effect: Effect): string | undefined {
@@ -291,51 +366,31 @@ export class Replicas implements Processes<LogMessage> {
   /** Adds a vote to the simulation's global tally, to detect exactly when its slot is chosen. */
   #count(voter: string, record: LogRecord): Choice | undefined {
     if (record.type !== 'accepted') return undefined;
-    const { command, slot } = record;
-    const quorum = this.#broken.has('majority') ? 1 : majorities(this.actors.length).phase2;
-    const ballot = formatBallot(record.ballot);
+    const { command, epoch, slot } = record;
+    const first = this.#membership;
+    const membership = epoch === first.epoch ? first : (nextMembership(first) ?? missing('epoch'));
+    if (!isVoter(membership, idOf(voter))) return undefined;
+    const quorum = this.#broken.has('majority') ? 1 : membership.quorums.phase2;
+    const ballot = `${formatBallot(record.ballot)} of epoch ${epoch}`;
     return this.#votes.add({ voter, ballot, slot, value: plainCommand(command) }, quorum);
   }
 }
 
-/** Returns the disk's contents after applying the effects. */
-function written(disk: Disk, effects: readonly Effect[]): Disk {
-  let { chosenUpTo, promised } = disk;
-  const proposals = new Map(disk.proposals);
-  for (const effect of effects) {
-    // Advance the durable chosen prefix only over slots whose vote is on disk. With the `remember`
-    // rule broken, votes can be missing, and the log cannot be replayed past such a gap.
-    const isNext = effect.type === 'chosen' && effect.slot === chosenUpTo + 1;
-    if (isNext && proposals.has(effect.slot)) chosenUpTo = effect.slot;
-    if (effect.type !== 'write') continue;
-    const { record } = effect;
-    if (isHigher(record.ballot, promised)) promised = record.ballot;
-    if (record.type === 'accepted') proposals.set(record.slot, record);
-  }
-  return { promised, proposals, chosenUpTo };
+type Stepped = ReturnType<typeof tellReplica>;
+
+/** Replaces a core whose epoch has ended by that of the next epoch, as the server's loop does. */
+function inCurrentEpoch(stepped: Stepped): Stepped {
+  if (stepped.core.ended === undefined) return stepped;
+  const { core, effects } = startNextEpoch(stepped.core, 0);
+  return { core, effects: [...stepped.effects, ...effects] };
+}
+
+function hasStopped({ role }: CoreState): boolean {
+  return role.name === 'leader' && role.stop !== undefined;
 }
 
 function commandsIn(effects: readonly Effect[]): readonly string[] {
   return effects.flatMap((effect) => {
     return effect.type === 'chosen' ? [showCommand(effect.command)] : [];
   });
-}
-
-function membershipOf({ actors: names }: Setting): Membership {
-  return {
-    clusterId: '0'.repeat(32),
-    epoch: 1,
-    members: names.map((name) => ({
-      id: idOf(name),
-      incarnation: String(idOf(name)).padStart(32, '0'),
-      role: 'voter',
-      peerUrl: '',
-      clientUrl: '',
-    })),
-    quorums: majorities(names.length),
-  };
-}
-
-function idOf(name: string): number {
-  return Number(name.slice(1));
 }

@@ -1,12 +1,15 @@
 /**
  * Lets the user break individual Paxos rules. Each rule is broken by a small wrapper that alters
  * the input or state of the server's own, unmodified state machines. The `remember` rule needs no
- * wrapper: it is broken by discarding the acceptor's disk writes.
+ * wrapper: it is broken by discarding the acceptor's disk writes. Nor does `suspect`: the core is
+ * just not told of the loss.
  */
 import { isHigher } from '../../paxos/ballot.ts';
 import type { CoreState } from '../../paxos/core-state.ts';
 import { step } from '../../paxos/core.ts';
 import type { Effect, Input } from '../../paxos/effects.ts';
+import type { Membership } from '../../paxos/membership.ts';
+import { finishEpoch } from '../../paxos/reconfiguration/epochs.ts';
 import {
   type Acceptor,
   type AcceptorInput,
@@ -15,6 +18,7 @@ import {
 import { type Learner, stepLearner } from '../../paxos/single-decree/learner.ts';
 import type { Party, ToLearner, ToProposer } from '../../paxos/single-decree/messages.ts';
 import { type Proposer, stepProposer } from '../../paxos/single-decree/proposer.ts';
+import { nextMembership, showVoters } from './members.ts';
 import type { Rule } from './run.ts';
 import type { Reason } from './why.ts';
 
@@ -88,7 +92,8 @@ export function tellReplica(
   const effects = broken.has('bound') ? stepWithoutBound(told, heard) : step(told, 0, heard);
   const isUnbound = broken.has('bind') && message?.type === 'accept';
   if (isUnbound || isHigher(promised, acceptor.promised)) acceptor.promised = promised;
-  return { core: { ...told, membership }, effects };
+  const stepped = { ...told, membership };
+  return { core: stepped, effects: afterPlainChange(stepped, effects) };
 }
 
 /** Hides from a leader which votes it has shared, for one step, so that the rule can be mended. */
@@ -100,6 +105,34 @@ function stepWithoutBound(core: CoreState, input: Input): readonly Effect[] {
   const effects = step(core, 0, input);
   role.sharedUpTo = Math.max(role.sharedUpTo, sharedUpTo);
   return effects;
+}
+
+/** The ordinary commands that stand for a change of the members. No client can write one. */
+const PLAIN_CHANGES = new WeakSet<Uint8Array>();
+
+/** The input that proposes new members: a stop or, with that rule broken, an ordinary command. */
+export function changeTo(broken: Broken, membership: Membership): Input {
+  if (!broken.has('stop')) return { type: 'stop', membership };
+  const bytes = new TextEncoder().encode(`use ${showVoters(membership)}`);
+  PLAIN_CHANGES.add(bytes);
+  return { type: 'propose', bytes };
+}
+
+/**
+ * Switches to the new members after a step that executed a change without a stop. The core saw an
+ * ordinary command, so it may have executed later slots too.
+ */
+function afterPlainChange(core: CoreState, effects: readonly Effect[]): readonly Effect[] {
+  const isChanged = effects.some((effect) => {
+    if (effect.type !== 'chosen' || effect.command.type !== 'batch') return false;
+    return PLAIN_CHANGES.has(effect.command.bytes);
+  });
+  const membership = isChanged ? nextMembership(core.membership) : undefined;
+  if (membership === undefined || core.ended !== undefined) return effects;
+  core.ended = { slot: core.learner.chosenUpTo, membership };
+  const context = { core, nowMs: 0, effects: [...effects] };
+  finishEpoch(context);
+  return context.effects;
 }
 
 function withoutReport(input: Input): Input {

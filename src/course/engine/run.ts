@@ -34,6 +34,10 @@ export interface Setting {
   readonly hasClients?: boolean;
   /** Turns that shortcut off: the leader keeps its votes, and announces what is chosen. */
   readonly keepsVotes?: boolean;
+  /** Disks can be copied and restored, and messages carry the counts that reveal an old copy. */
+  readonly hasOldDisks?: boolean;
+  /** The last replica has no vote yet. A leader can let it replace the first. */
+  readonly hasNewcomer?: boolean;
   /** The number of first actions that only set the stage. They are not shown, nor is this saved. */
   readonly startsAt?: number;
   /** Overrides the server's timeouts. Not saved in URLs, nor are `seed` and `areCrashesSilent`. */
@@ -60,10 +64,19 @@ export type BackOff =
  * - `promise`: an acceptor accepts no ballot lower than the one it promised.
  * - `bind`: accepting a ballot also counts as promising it.
  * - `bound`: a read waits for every slot whose vote the leader has shared. Only with clients.
+ * - `suspect`: a replica whose disk has lost writes does not vote. Only with old disks.
+ * - `stop`: the old voters decide no slot after a change of the members. Only with a newcomer.
  */
 export const VOTING_RULES = ['remember', 'majority', 'inherit', 'promise', 'bind'] as const;
-export const RULES = [...VOTING_RULES, 'bound'] as const;
+export const RULES = [...VOTING_RULES, 'bound', 'suspect', 'stop'] as const;
 export type Rule = (typeof RULES)[number];
+
+/** The rules that the user can break in a run. */
+export function rulesOf({ hasClients, hasNewcomer, hasOldDisks }: Setting): readonly Rule[] {
+  if (hasOldDisks === true) return ['suspect'];
+  if (hasNewcomer === true) return ['stop'];
+  return hasClients === true ? [...VOTING_RULES, 'bound'] : VOTING_RULES;
+}
 
 /** An action by the user or a script. Plain data, so that a whole run can be encoded in a URL. */
 export type Action =
@@ -92,6 +105,11 @@ export type Action =
       readonly type: 'crash' | 'restart' | 'wipe' | 'pause' | 'resume' | 'retransmit' | 'ask';
       readonly who: string;
     }
+  /**
+   * What an operator does to a replica: `copy` its disk, `restore` that copy and restart it, or
+   * have it, as the leader, `replace` a voter by the newcomer.
+   */
+  | { readonly type: 'copy' | 'restore' | 'replace'; readonly who: string }
   /** Cuts or heals one direction of a link. Messages that arrive over a cut link are lost. */
   | { readonly type: 'cut' | 'heal'; readonly from: string; readonly to: string }
   | { readonly type: 'break' | 'mend'; readonly rule: Rule }
@@ -153,7 +171,7 @@ export interface Why {
   readonly name: string;
   readonly sentence: string;
   readonly rule?: '1a' | '1b' | '2a' | '2b';
-  /** The paper section to cite, such as `PMS 2.2` (Paxos Made Simple). */
+  /** The paper section to cite, such as `PMS 2.2` (Paxos Made Simple) or `PML 5.1` (Made Live). */
   readonly paper?: string;
   /** File and text of the source line that made the decision. */
   readonly source: { readonly file: string; readonly code: string };
@@ -188,10 +206,14 @@ export interface Table {
   readonly office?: Office | undefined;
 }
 
+/** Why a replica has no vote. */
+export type Standing = 'suspect' | 'joining' | 'removed';
+
 export interface Office {
   readonly role: Role['name'];
   /** Remaining fraction of a follower's election timeout, from 1 down to 0. */
   readonly timer: number;
+  readonly standing?: Standing | undefined;
 }
 
 /** A slot of the log at one replica. */
@@ -220,6 +242,8 @@ export interface Scene {
     readonly slot: number;
     /** The command accepted by a majority, even if no replica has learned that yet. */
     readonly chosen?: string;
+    /** Another command that was chosen for the same slot, which violates safety. */
+    readonly alsoChosen?: string;
     readonly cells: readonly Cell[];
   }[];
   readonly broken: readonly Rule[];

@@ -7,6 +7,8 @@
  *   ballots full                    show ballots as round.proposer, if two proposers share a round
  *   clients                         replicas have clients, and the leader shares its votes
  *   clients without-shortcut        the leader keeps its votes, and announces what is chosen
+ *   old-disks                       disks can be copied, and replicas watch for lost writes
+ *   newcomer                        the last replica has no vote, and waits to replace the first
  *   start                           the steps so far only set the stage, and are not shown
  *   hide heartbeat heard            messages of these types are neither delivered nor shown
  *   show heartbeat                  these are delivered and shown again
@@ -19,8 +21,10 @@
  *   tick R1 30                      time passes for R1 alone: 30 ticks
  *   crash A2 | restart A2 | pause A2 | resume A2
  *   forget A2                       A2 restarts with an empty disk, which the protocol forbids
+ *   copy R2 | restore R2            with old-disks: R2's disk is copied | R2 restarts from the copy
+ *   replace R1                      with a newcomer: the leader R1 proposes the change
  *   cut P1 > A1 | heal P1 > A1      one direction of a link
- *   break inherit | mend inherit    a rule: remember, majority, inherit, promise, bind or bound
+ *   break inherit | mend inherit    one of the rules that `run.ts` lists
  *   deliver prepare P1 > A1 A2      from one process to several, or from several to one
  *   deliver accept@3 R1 > R2        only the accept message for slot 3
  *   deliver rest                    everything in flight arrives, oldest first
@@ -76,6 +80,8 @@ export function settingOf(lines: readonly string[]): Setting {
     hasFullBallots: lines.includes('ballots full'),
     hasClients: words.some(([verb]) => verb === 'clients'),
     ...(lines.includes('clients without-shortcut') && { keepsVotes: true }),
+    ...(lines.includes('old-disks') && { hasOldDisks: true }),
+    ...(lines.includes('newcomer') && { hasNewcomer: true }),
   };
 }
 
@@ -91,6 +97,8 @@ export function* actionsOf(line: string, opened: Opened): Generator<Action> {
     case 'round':
     case 'ballots':
     case 'clients':
+    case 'old-disks':
+    case 'newcomer':
     case 'start':
     case 'delay':
     case 'say':
@@ -144,6 +152,9 @@ export function* actionsOf(line: string, opened: Opened): Generator<Action> {
     case 'restart':
     case 'pause':
     case 'resume':
+    case 'copy':
+    case 'restore':
+    case 'replace':
       yield { type: verb, who: first };
       return;
     default:

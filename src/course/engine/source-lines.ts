@@ -142,6 +142,27 @@ export const SOURCE_LINES = {
     'reads/read-index.ts',
     'if (!isPhase2Quorum(core.membership, round.confirmed)) return;',
   ),
+  logFetchFirst: at('phase1.ts', 'if (learner.chosenUpTo < horizon) {'),
+  recovered: at('core-state.ts', 'export interface Recovered {'),
+  lostWrites: { file: 'src/repair/rejoin-rules.ts', code: 'return sequence < witnessed;' },
+  mayVote: at('lost-votes/suspect.ts', 'return core.isNamed && !core.isSuspect;'),
+  countVoters: at(
+    'membership.ts',
+    "if (member.role === 'voter' && ids.has(member.id)) count += 1;",
+  ),
+  proposeStop: at(
+    'reconfiguration/epochs.ts',
+    "proposeCommand(context, core.role, { type: 'stop', timeMs: clusterTimeMs(context), membership });",
+  ),
+  nothingAboveStop: at('additions/in-phase2.ts', 'if (role.stop !== undefined) return false;'),
+  endEpoch: at(
+    'reconfiguration/stops.ts',
+    'core.ended = { slot, membership: command.membership };',
+  ),
+  otherEpoch: at(
+    'core.ts',
+    'if (message.epoch < epoch) return answerEnded(context, from, message);',
+  ),
   assertion: {
     file: 'src/runtime/assert.ts',
     code: 'if (!condition) throw new AssertionFailed(message);',

@@ -13,6 +13,8 @@ import { LIVELOCK_LEADER } from './scenarios/livelock-leader.ts';
 import { LONG_WAY } from './scenarios/long-way.ts';
 import { MANY } from './scenarios/many.ts';
 import { MULTI } from './scenarios/multi.ts';
+import { STOP, TWO_MAJORITIES } from './scenarios/new-member.ts';
+import { NO_WITNESS, OLD_DISK, SUSPECT } from './scenarios/old-disk.ts';
 import { ONE_IS_ENOUGH } from './scenarios/one-is-enough.ts';
 import { ORDINARY_READ } from './scenarios/ordinary-read.ts';
 import { OWN_VALUE } from './scenarios/own-value.ts';
@@ -42,4 +44,9 @@ export const STORIES: readonly Story[] = [
   LONG_WAY,
   SAVED_TRIP,
   STALE_READ,
+  OLD_DISK,
+  SUSPECT,
+  NO_WITNESS,
+  TWO_MAJORITIES,
+  STOP,
 ];

@@ -41,6 +41,14 @@ export const WHY_LOG = {
     en: ({ who }) => `${who} needs the promises of a majority before it can lead.`,
     'zh-CN': ({ who }) => `${who} 要得到多数派的承诺，才能成为领导者。`,
   },
+  logFetchesFirst: {
+    paper: LOG,
+    source: SOURCE_LINES.logFetchFirst,
+    en: ({ who }) =>
+      `A majority has promised, and one of them knows of chosen slots that ${who} lacks. ${who} must fetch these before it leads.`,
+    'zh-CN': ({ who }) =>
+      `多数派已作出承诺，但其中有副本知道一些已被选定的槽位，而 ${who} 还没有。${who} 必须先取回它们，才能成为领导者。`,
+  },
   logLeads: {
     rule: '2a',
     paper: LOG,
@@ -185,6 +193,7 @@ export function whyReplica(
     case 'accept':
       return { name: answers.has('rejected') ? 'logRefusesAccept' : 'logAccepts', who };
     case 'promise':
+      if (effects.some(({ type }) => type === 'fetch')) return { name: 'logFetchesFirst', who };
       return { name: before === 'candidate' ? 'logCountsPromises' : 'logIgnores', who };
     case 'accepted':
       return { name: before === 'leader' ? 'logCountsVotes' : 'logIgnores', who };

@@ -1,12 +1,13 @@
 /**
  * Explanations for the events of a run: a sentence, the Paxos rule, a paper citation and a source
  * line. This file covers the user's actions on the network, disks and rules. Protocol steps are
- * covered by `why-single-decree.ts`, `why-log.ts` and `why-clients.ts`.
+ * covered by `why-single-decree.ts`, `why-log.ts`, `why-clients.ts` and `why-server.ts`.
  */
 import type { Why } from './run.ts';
 import { SOURCE_LINES } from './source-lines.ts';
 import { WHY_CLIENTS } from './why-clients.ts';
 import { WHY_LOG } from './why-log.ts';
+import { WHY_SERVER } from './why-server.ts';
 import { WHY_SINGLE } from './why-single-decree.ts';
 import type { Explanation, Language, SentenceParts } from './words.ts';
 
@@ -173,7 +174,7 @@ const WHY_FAULTS = {
   },
 } as const satisfies Readonly<Record<string, Explanation>>;
 
-const EXPLANATIONS = { ...WHY_SINGLE, ...WHY_LOG, ...WHY_CLIENTS, ...WHY_FAULTS };
+const EXPLANATIONS = { ...WHY_SINGLE, ...WHY_LOG, ...WHY_CLIENTS, ...WHY_SERVER, ...WHY_FAULTS };
 
 export interface Reason extends Partial<SentenceParts> {
   readonly name: keyof typeof EXPLANATIONS;

@@ -1,7 +1,7 @@
 /** English and Chinese strings that describe a run. Protocol messages are not translated. */
 import type { Role } from '../../paxos/core-state.ts';
 import type { Attempt } from '../../paxos/single-decree/proposer.ts';
-import type { Rule, Why } from './run.ts';
+import type { Rule, Standing, Why } from './run.ts';
 
 export type Language = 'en' | 'zh-CN';
 
@@ -35,6 +35,8 @@ type RowName =
   | 'role'
   | 'chosenUpTo'
   | 'readBound'
+  | 'writes'
+  | 'voters'
   | 'executed';
 
 export interface Words {
@@ -61,6 +63,10 @@ export interface Words {
   readonly readFails: (replica: string) => string;
   readonly delays: (count: number) => string;
   readonly cannotPropose: string;
+  readonly diskWrites: (replica: string, count: number) => string;
+  readonly turnsSuspect: (replica: string, have: number, need: number) => string;
+  readonly staysSilent: (replica: string) => string;
+  readonly newVoters: (replica: string, voters: string) => string;
   readonly late: (line: number) => string;
   readonly delayed: string;
   readonly linkIsCut: (from: string, to: string) => string;
@@ -69,7 +75,7 @@ export interface Words {
   readonly rule: (rule: Rule, isBroken: boolean) => string;
   readonly rows: Readonly<Record<RowName, string>>;
   readonly phases: Readonly<Record<Attempt['phase'], string>>;
-  readonly roles: Readonly<Record<Role['name'], string>>;
+  readonly roles: Readonly<Record<Role['name'] | Standing, string>>;
 }
 
 /** Two labels for each rule: one for when it holds, and one for when it is broken. */
@@ -80,6 +86,8 @@ const ENGLISH_RULES: Readonly<Record<Rule, readonly [string, string]>> = {
   promise: ['a promise is kept', 'promises are ignored'],
   bind: ['accepting also promises', 'accepting promises nothing'],
   bound: ['reads wait for the read bound', 'no read bound'],
+  suspect: ['a suspect does not vote', 'nobody becomes a suspect'],
+  stop: ['members change by a stop', 'members change without a stop'],
 };
 
 const ENGLISH: Words = {
@@ -107,6 +115,11 @@ const ENGLISH: Words = {
   readFails: (replica) => `${replica} responds: no leader`,
   delays: (count) => `${count} message ${count === 1 ? 'delay' : 'delays'}`,
   cannotPropose: 'cannot propose now',
+  diskWrites: (replica, count) =>
+    `${replica} has ${count} ${count === 1 ? 'write' : 'writes'} on disk`,
+  turnsSuspect: (replica, have, need) => `${replica} has ${have} of ${need} writes: a suspect`,
+  staysSilent: (replica) => `${replica} does not answer`,
+  newVoters: (replica, voters) => `${replica} switches to ${voters}`,
   late: (line) => `late (sent in line ${line})`,
   delayed: 'delayed',
   linkIsCut: (from, to) => `the link from ${from} to ${to} is cut`,
@@ -126,6 +139,8 @@ const ENGLISH: Words = {
     role: 'role',
     chosenUpTo: 'chosen up to',
     readBound: 'read bound',
+    writes: 'writes',
+    voters: 'voters',
     executed: 'executed',
   },
   phases: {
@@ -140,6 +155,9 @@ const ENGLISH: Words = {
     checking: 'asks whether to campaign',
     candidate: 'candidate',
     leader: 'leader',
+    suspect: 'suspect',
+    joining: 'joining',
+    removed: 'removed',
   },
 };
 
@@ -150,6 +168,8 @@ const CHINESE_RULES: typeof ENGLISH_RULES = {
   promise: ['承诺必须遵守', '承诺可以不守'],
   bind: ['接受即承诺', '接受不算承诺'],
   bound: ['读取遵守读屏障', '读取无视读屏障'],
+  suspect: ['可疑副本不投票', '丢了写入也照常投票'],
+  stop: ['成员变更使用停止命令', '成员变更不用停止命令'],
 };
 
 const CHINESE: Words = {
@@ -177,6 +197,11 @@ const CHINESE: Words = {
   readFails: (replica) => `${replica} 回复：没有领导者`,
   delays: (count) => `${count} 个消息延迟`,
   cannotPropose: '现在无法提议',
+  diskWrites: (replica, count) => `${replica} 的磁盘上有 ${count} 次写入`,
+  turnsSuspect: (replica, have, need) =>
+    `${replica} 的 ${need} 次写入只剩 ${have} 次，成为可疑副本`,
+  staysSilent: (replica) => `${replica} 不作回答`,
+  newVoters: (replica, voters) => `${replica} 改用 ${voters}`,
   late: (line) => `迟到（第 ${line} 行发出）`,
   delayed: '耽搁了',
   linkIsCut: (from, to) => `从 ${from} 到 ${to} 的链路已断开`,
@@ -196,6 +221,8 @@ const CHINESE: Words = {
     role: '角色',
     chosenUpTo: '已知选定到',
     readBound: '读屏障',
+    writes: '写入次数',
+    voters: '投票者',
     executed: '已执行',
   },
   phases: {
@@ -210,6 +237,9 @@ const CHINESE: Words = {
     checking: '询问能否竞选',
     candidate: '候选者',
     leader: '领导者',
+    suspect: '可疑副本',
+    joining: '加入中',
+    removed: '已移除',
   },
 };
 

@@ -50,13 +50,13 @@ export function Explanation(props: {
 }
 
 function Sources({ why: { paper, source } }: { readonly why: Why }): JSX.Element {
-  const { title, url } = PAPERS.simple;
+  const { title, url } = paper?.startsWith('PML') === true ? PAPERS.live : PAPERS.simple;
   const line = LINE_NUMBERS[source.file]?.[source.code];
   return (
     <div class="course-sources">
       {paper !== undefined && (
         <a href={url} target="_blank" rel="noreferrer">
-          {paper.replace('PMS ', `${title} §`)}
+          {paper.replace(/^PM[SL] /, `${title} §`)}
         </a>
       )}
       <span>{line === undefined ? source.file : `${source.file}:${line}`}</span>

@@ -9,7 +9,8 @@ export const ENGLISH = {
   parts: {
     idea: 'Part 1: the idea, in ten minutes',
     database: 'Part 2: from one value to a database',
-    further: 'Part 3: going further',
+    server: 'Part 3: what the papers leave to engineers',
+    further: 'Part 4: going further',
   },
   consensus: {
     title: 'What consensus is for',
@@ -157,6 +158,30 @@ export const ENGLISH = {
       '**With a read lease**, a follower reads without asking anybody. While the lease lasts, no write completes without that follower, so it misses none. The price: writes wait for the slowest holder, they stall until the lease ends if a holder fails, and these reads are only correct if all clocks run at nearly the same rate. That is why leases are off by default.',
     ],
   },
+  disks: {
+    title: 'A replica returns with an old disk',
+    before: [
+      'The proof assumes that acceptors never forget, and that the voters never change. A real cluster can promise neither. Here are the two rules that Synod adds, each first switched off and then on.',
+      'Somebody restores a replica from a backup, or rolls its virtual machine back. Its files are intact, but its latest votes are gone. It cannot see that, but its peers can. So every message says how many writes its sender has made, and how many writes of the receiver it knows of.',
+      'A replica that has fewer writes than a peer knows of is a **suspect**. **A suspect never promises or votes.** Play the first two runs, and watch slot 2.',
+    ],
+    after: [
+      'The rule has a price: while R1 is down, nothing can be chosen. A real suspect then asks the others to take it back as a new member, which copies their data before it votes.',
+      '**The rule needs a witness.** In the third run, the only replica that knows of the lost write crashes first, and `cat` is lost after all. The rule also misses a disk that has grown back to its old length before a witness speaks. Synod can often detect such a fork when R1 returns, but it cannot keep both histories. So never start a replica from a copy of its disk.',
+    ],
+  },
+  members: {
+    title: 'The members change',
+    before: [
+      'Machines wear out, so R4 is to replace R1. Two majorities of the same voters always overlap. But R1 and R2 are a majority of the old voters, R3 and R4 are one of the new, and these have nobody in common.',
+      'Putting the change into the log is not enough. A leader does not wait for one slot before it proposes the next, so the old voters may decide a slot that the new ones take for theirs.',
+      'So the change is a special command, the **stop**. **A leader proposes nothing after a stop.** Once it is chosen, it ends the **epoch** of the old voters, and the new ones continue with the next slot. Play both runs, and watch slot 3.',
+    ],
+    after: [
+      'Now each slot belongs to one set of voters, and the proof holds again. The price is a pause in the writes, until the new voters have a leader.',
+      'The stop keeps the log safe, but it cannot keep the cluster running. If a majority of the new voters is down, the old ones cannot take the change back. So Synod first lets a newcomer catch up, and checks that the new voters answer.',
+    ],
+  },
   relatives: {
     title: 'Paxos, Raft and ZAB',
     before: [
@@ -185,7 +210,7 @@ export const ENGLISH = {
   },
   papers: {
     title: 'The papers',
-    before: ['Each step of a scenario names the section of Paxos Made Simple that it follows.'],
+    before: ['Each step of a scenario names the section of a paper that it follows.'],
   },
   labs: {
     title: 'Now write it yourself',

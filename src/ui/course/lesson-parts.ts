@@ -2,5 +2,6 @@
 export const PARTS = [
   { name: 'idea', chapters: ['consensus', 'faults', 'roles', 'phases', 'why'] },
   { name: 'database', chapters: ['broken', 'livelock', 'log', 'machine', 'reads', 'clients'] },
+  { name: 'server', chapters: ['disks', 'members'] },
   { name: 'further', chapters: ['relatives', 'scenarios', 'papers', 'labs'] },
 ] as const;

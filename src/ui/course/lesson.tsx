@@ -64,6 +64,16 @@ const MIDDLES: Readonly<Partial<Record<ChapterName, ComponentType>>> = {
       ]}
     />
   ),
+  disks: () => (
+    <ScenarioFigure
+      of={[
+        { name: 'old-disk', Beside: StateMachines },
+        { name: 'suspect', Beside: StateMachines },
+        { name: 'no-witness', Beside: StateMachines },
+      ]}
+    />
+  ),
+  members: () => <ScenarioFigure of={[{ name: 'two-majorities' }, { name: 'stop' }]} />,
   relatives: Relatives,
   scenarios: ScenarioList,
   papers: Papers,

@@ -56,9 +56,7 @@ export function LogGrid({ scene: { actors, log } }: { readonly scene: Scene }): 
             <tr>
               <th scope="row">{words.chosen}</th>
               {slots.map((slot, index) => (
-                <td key={index} class={slot?.chosen === undefined ? '' : 'course-chosen'}>
-                  {slot?.chosen ?? '–'}
-                </td>
+                <ChosenCell key={index} slot={slot} />
               ))}
             </tr>
           </tfoot>
@@ -67,6 +65,12 @@ export function LogGrid({ scene: { actors, log } }: { readonly scene: Scene }): 
       <p class="course-legend">{words.legend}</p>
     </div>
   );
+}
+
+function ChosenCell({ slot }: { readonly slot: Scene['log'][number] | undefined }): JSX.Element {
+  if (slot?.chosen === undefined) return <td>–</td>;
+  if (slot.alsoChosen === undefined) return <td class="course-chosen">{slot.chosen}</td>;
+  return <td class="course-alarm">{`${slot.chosen} ≠ ${slot.alsoChosen}`}</td>;
 }
 
 function SlotCell({ cell }: { readonly cell: Cell | undefined }): JSX.Element {

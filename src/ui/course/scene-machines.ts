@@ -89,7 +89,8 @@ function replicaOf({ isPaused, isUp, office, who }: Table, { log }: Shown): Mach
     return { text: letterOf(command), state: cell?.isApplied === true ? 'applied' : 'accepted' };
   });
   if (!isUp) return { name: who, lines: [TEXT.value.down], look: 'down', log: cells };
-  const lines = [TEXT.value[isPaused ? 'paused' : role]];
+  const standing = office?.standing && WORDS[language.value].roles[office.standing];
+  const lines = [isPaused ? TEXT.value.paused : (standing ?? TEXT.value[role])];
   return { name: who, lines, look: LOOKS[role], timer: office?.timer, log: cells };
 }
 
@@ -123,7 +124,7 @@ export function lookOf(text: string): Pick<Packet, 'isAnswer' | 'kind' | 'letter
   if (/^(hear|confirmLeader|leaderConfirmed|readIndex)/.test(type))
     return { kind: 'beat', isAnswer };
   if (/^(accept|forward|write)$/.test(type)) {
-    return { kind: 'phase2', isAnswer, letter: letterOf(valueIn(text) ?? 'NOOP') };
+    return { kind: 'phase2', isAnswer, letter: letterOf(valueIn(text) ?? ownCommandIn(text)) };
   }
   return { kind: /^(accepted|announce|fetch)/.test(type) ? 'phase2' : 'phase1', isAnswer };
 }
@@ -134,6 +135,10 @@ export function typeOf(message: string): string {
 
 export function valueIn(text: string): string | undefined {
   return /'(.*)'/s.exec(text)?.[1];
+}
+
+function ownCommandIn(message: string): string {
+  return message.includes('STOP') ? 'STOP' : 'NOOP';
 }
 
 function letterOf(command: string): string {

@@ -1,4 +1,4 @@
-/** The state machine of each replica. It appends each command to a list, and skips NOOP. */
+/** The state machine of each replica. It appends each command to a list, and skips NOOP and STOP. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import type { Scene } from '../../course/engine/run.ts';
@@ -21,7 +21,9 @@ export function StateMachines({ scene: { log, tables } }: { readonly scene: Scen
         return (
           <div key={who}>
             <dt>{name(who)}</dt>
-            <dd class="mono">[{executed.filter((command) => command !== 'NOOP').join(', ')}]</dd>
+            <dd class="mono">
+              [{executed.filter((command) => command.startsWith("'")).join(', ')}]
+            </dd>
             <dd class="dim">{isUp ? waits(executed.length + 1) : down}</dd>
           </div>
         );

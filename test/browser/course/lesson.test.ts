@@ -2,7 +2,7 @@
 import type { Locator } from 'playwright-core';
 import { describe, expect, test } from 'vitest';
 import { LOOKS, hasBrowser, sharedPage } from '../support/page.ts';
-import { button, events, textOf } from './reader.ts';
+import { action, button, events, panel, textOf } from './reader.ts';
 
 const page = sharedPage();
 
@@ -74,6 +74,65 @@ describe.skipIf(!hasBrowser)('the course', () => {
     expect(await last.locator('a[href="#/labs"], a[href="#/runs"]').count()).toBe(2);
   });
 
+  test.each([
+    ['disks', 0, "'cat' and 'NOOP'", 'cat ≠ NOOP'],
+    ['disks', 1, 'Chosen slots: 1, 2.', 'cat'],
+    ['disks', 2, "'cat' and 'NOOP'", 'cat ≠ NOOP'],
+    ['members', 0, "'cat' and 'NOOP'", 'cat ≠ NOOP'],
+    ['members', 1, 'Chosen slots: 1, 2, 3, 4.', 'NOOP'],
+  ])('shows what the rule for %s does, in run %i', async (chapter, run, verdict, chosen) => {
+    const { complaints, tab } = await page().open(`learn?at=${chapter}`);
+    const figure = tab.locator(`section:has(#course-${chapter}) figure`);
+    await figure.getByRole('button').nth(run).click();
+    await toEnd(figure);
+    expect(await figure.locator('.course-verdict').innerText()).toContain(verdict);
+    const slot = chapter === 'disks' ? 2 : 3;
+    expect(
+      await figure
+        .locator('tfoot td')
+        .nth(slot - 1)
+        .innerText(),
+    ).toBe(chosen);
+    expect(complaints).toEqual([]);
+  });
+
+  test('lets the reader mend the rule for suspects, and cites the line that decides', async () => {
+    const { tab } = await page().open('learn/old-disk');
+    await tab.getByRole('slider').fill('6');
+    await (await panel(tab, 'Rules')).getByRole('checkbox').uncheck();
+    await action(tab, 'Restore the copy', 'R2');
+    const proposal = await panel(tab, 'Propose');
+    await proposal.getByRole('textbox').fill('dog');
+    await proposal.getByRole('textbox').press('Enter');
+    await button(tab, 'Next').click();
+    const why = await textOf(tab, 'why');
+    expect(why).toContain('R1 knows of 3 writes to the disk of R2, but that disk has 2');
+    expect(why).toMatch(/Paxos Made Live §5\.1\s+src\/repair\/rejoin-rules\.ts:\d+/);
+    expect(await tab.getByRole('row', { name: /^R2 suspect 2/ }).count()).toBe(1);
+  });
+
+  test.each(['en', 'zh-CN'] as const)(
+    'fits old disks and new members on a phone: %s',
+    async (language) => {
+      const view = await page().open('learn', { language, width: 375 });
+      for (const chapter of ['disks', 'members']) {
+        const figure = view.tab.locator(`section:has(#course-${chapter}) figure`);
+        for (const run of [0, 1]) {
+          await figure.getByRole('button').nth(run).click();
+          await toEnd(figure);
+          const log = figure.locator('.course-grid .scroll');
+          expect(await log.evaluate((one) => one.scrollWidth - one.clientWidth)).toBe(0);
+        }
+      }
+      for (const name of ['suspect', 'two-majorities']) {
+        const scenario = await page().open(`learn/${name}`, { language, width: 375 });
+        await scenario.tab.getByRole('slider').press('End');
+        await scenario.shoot(name);
+        expect([name, ...(await scenario.faults())]).toEqual([name]);
+      }
+    },
+  );
+
   test('lets different values win the first figure, which has no ballots and no links', async () => {
     const { tab } = await page().open('learn');
     const figure = tab.getByRole('figure', { name: 'Three values in' });
@@ -91,7 +150,7 @@ describe.skipIf(!hasBrowser)('the course', () => {
   test('has machines and a message in every figure, each at its first step', async () => {
     const { tab } = await page().open('learn');
     const figures = await tab.locator('article figure').all();
-    expect(figures).toHaveLength(11);
+    expect(figures).toHaveLength(13);
     for (const figure of figures) {
       expect(await figure.locator('.course-count').innerText()).toMatch(/^1 \//);
       expect(await figure.locator('.machines-machine').count()).toBeGreaterThan(2);

@@ -46,7 +46,16 @@ describe('a scenario of the web UI', () => {
 
   it.each(SCENARIOS)('$name chooses a second value only if a rule is broken', (scenario) => {
     const { moments } = sceneAfter(scenario.setting, scenario.actions);
-    const isBroken = ['forgetful', 'one-is-enough', 'own-value', 'broken-promise', 'late-accept'];
+    const isBroken = [
+      'forgetful',
+      'one-is-enough',
+      'own-value',
+      'broken-promise',
+      'late-accept',
+      'old-disk',
+      'no-witness',
+      'two-majorities',
+    ];
     expect(moments.some(({ isSecondValue }) => isSecondValue === true)).toBe(
       isBroken.includes(scenario.name),
     );

@@ -11,6 +11,9 @@ const TEXT = texts(
     crash: 'Crash',
     restart: 'Restart',
     wipe: 'Wipe disk',
+    copy: 'Copy disk',
+    restore: 'Restore the copy',
+    replace: 'Change the members',
     pause: 'Pause',
     resume: 'Resume',
     hint: 'A crash keeps the disk. Messages to a paused process wait.',
@@ -22,6 +25,9 @@ const TEXT = texts(
     crash: '崩溃',
     restart: '重启',
     wipe: '清空磁盘',
+    copy: '拷贝磁盘',
+    restore: '还原旧磁盘',
+    replace: '替换成员',
     pause: '暂停',
     resume: '恢复',
     hint: '崩溃不影响磁盘。进程暂停期间，发给它的消息会一直等着。',
@@ -37,6 +43,9 @@ const OFFERED = [
   'pause',
   'resume',
   'wipe',
+  'copy',
+  'restore',
+  'replace',
 ] as const;
 
 export function Processes({ player, scene }: PanelProps): JSX.Element {

@@ -1,6 +1,6 @@
 /** Checkboxes that turn individual Paxos rules off and on. */
 import type { JSX } from 'preact';
-import { type Action, type Rule, RULES, VOTING_RULES } from '../../../course/engine/run.ts';
+import { type Action, type Rule, rulesOf, VOTING_RULES } from '../../../course/engine/run.ts';
 import { texts } from '../../app/language.ts';
 import type { PanelProps } from './panel-props.ts';
 
@@ -13,6 +13,8 @@ const TEXT = texts(
     promise: 'Acceptors ignore their promises',
     bind: 'Accepting a ballot does not promise it',
     bound: 'No read bound: reads ignore the votes that the leader has shared',
+    suspect: 'No suspects: a replica votes although its disk has lost writes',
+    stop: 'No stop: a change of the members is an ordinary command',
     readHint: 'Break a rule, and then try to get a stale read.',
   },
   {
@@ -23,6 +25,8 @@ const TEXT = texts(
     promise: '接受者不守承诺',
     bind: '接受一个编号不算承诺它',
     bound: '关掉读屏障：读取不等领导者发出过票的槽位',
+    suspect: '不设可疑副本：磁盘丢了写入，副本照常投票',
+    stop: '不用停止命令：成员变更只是一条普通命令',
     readHint: '破坏一条规则，再试着读到旧数据。',
   },
 );
@@ -31,7 +35,7 @@ export function Rules({ player, scene }: PanelProps): JSX.Element {
   return (
     <RuleSwitches
       broken={scene.broken}
-      hasClients={player.scenario.setting.hasClients === true}
+      rules={rulesOf(player.scenario.setting)}
       perform={(action) => player.perform(action)}
     />
   );
@@ -39,14 +43,14 @@ export function Rules({ player, scene }: PanelProps): JSX.Element {
 
 export function RuleSwitches(props: {
   readonly broken: readonly Rule[];
-  readonly hasClients?: boolean;
+  readonly rules?: readonly Rule[];
   readonly perform: (action: Action) => void;
 }): JSX.Element {
-  const { broken, hasClients = false, perform } = props;
+  const { broken, perform, rules = VOTING_RULES } = props;
   return (
     <>
-      <p class="hint">{hasClients ? TEXT.value.readHint : TEXT.value.hint}</p>
-      {(hasClients ? RULES : VOTING_RULES).map((rule) => (
+      <p class="hint">{rules.includes('bound') ? TEXT.value.readHint : TEXT.value.hint}</p>
+      {rules.map((rule) => (
         <div key={rule}>
           <label>
             <input
