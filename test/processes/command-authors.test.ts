@@ -17,6 +17,7 @@ let cluster: ReplicaCluster;
 let store: Client;
 /** With the token `ci`. */
 let synod: SynodCommand;
+let admin: SynodCommand;
 
 function file(name: string, content: string): string {
   writeFileSync(path.join(folder, name), content, { mode: 0o600 });
@@ -35,6 +36,7 @@ beforeAll(async () => {
     rules: [{ allow: 'write', keys: '' }],
   });
   synod = new SynodCommand([url], { SYNOD_TOKEN_FILE: file('ci.token', token) });
+  admin = new SynodCommand([url], { SYNOD_TOKEN_FILE: settings.adminTokenFile });
 });
 
 afterAll(async () => {
@@ -214,7 +216,7 @@ test('each command that changes keys takes a note', async () => {
     ['del', 'why/b', 'why/c', '--yes'],
     ['del', '--prefix', 'why/', '--yes'],
   ];
-  for (const [at, words] of commands.entries()) await synod.output(...words, `--note=因为 ${at}`);
+  for (const [at, words] of commands.entries()) await admin.output(...words, `--note=因为 ${at}`);
   const notes = commands.map((_, at) => `因为 ${at}`);
   expect((await notesOf('why/')).toReversed()).toEqual([undefined, ...notes]);
 });
@@ -234,13 +236,10 @@ test('each write of the client takes a note', async () => {
 });
 
 test('the audit log has the note of a write that makes no revision', async () => {
-  const admin = new SynodCommand([cluster.replica(1).clientUrl], {
-    SYNOD_TOKEN_FILE: path.join(folder, 'admin.token'),
-  });
   const commands = [
     ['quota', 'set', 'team/', '--keys', '5'],
     ['quota', 'delete', 'team/'],
-    ['access', 'add', 'guest', '--read', 'team/'],
+    ['access', 'add', 'guest', '--read', 'keys:team/'],
     ['access', 'change', 'guest', '--rate', '5'],
     ['access', 'renew', 'guest'],
     ['access', 'remove', 'guest', '--yes'],

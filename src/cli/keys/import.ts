@@ -22,13 +22,14 @@ const CURL_LIMITS = { keys: 500, valueBytes: Infinity };
 const BATCH_CHARS = 1_000_000;
 /** How often a batch is compared and sent while other clients change its keys. */
 const ATTEMPTS = 5;
+const FILE_OPTIONS: ReadonlySet<string> = new Set(['dryRun', 'leased', 'note']);
 
 export async function importKeys(call: Call<CopyOptions>): Promise<number | void> {
   const { args, options, session } = call;
   const { dryRun = false, fromConsul, fromEtcd } = options;
   if (fromEtcd !== undefined || fromConsul !== undefined)
     return (await import('./copy/copy.ts')).copyKeys(call);
-  const stray = Object.keys(options).find((name) => name !== 'dryRun' && name !== 'leased');
+  const stray = Object.keys(options).find((name) => !FILE_OPTIONS.has(name));
   if (stray !== undefined)
     throw new UsageError(`${flagOf(stray)} needs --from-etcd or --from-consul`);
   if (dryRun && session.isCurl)
