@@ -10,7 +10,10 @@ const LIMIT_MS = 30_000;
 test('the stories pass, and a damaged replica repairs itself', async () => {
   const { fault, leader, story, urlOf } = await startFaulty();
   for (const name of ['old-leader', 'one-way']) {
-    expect({ name, ...(await story(name)) }).toMatchObject({ status: 0 });
+    expect({ name, ...(await story(name)) }).toMatchObject({
+      status: 0,
+      output: expect.stringMatching(/\nPASSED\n$/),
+    });
   }
   const missing = await shimMissing();
   const can = missing === undefined;

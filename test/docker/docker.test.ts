@@ -15,10 +15,10 @@ import { waitFor } from '../../src/dev/processes/wait.ts';
 const LIMIT_MS = 300_000;
 const IMAGE = process.env['TEST_IMAGE'];
 
-/** A block of commands from the guide, with the volumes of the test's project. */
-function recipe(name: string): string {
-  const [, rest] = readFileSync('docs/guide/containers.md', 'utf8').split(`\`\`\`sh ${name}\n`);
-  if (rest === undefined) throw new Error(`the guide has no block ${name}`);
+/** A block of commands from the manual, with the volumes of the test's project. */
+function recipe(name: string, page = 'docs/guide/containers.md'): string {
+  const [, rest] = readFileSync(page, 'utf8').split(`\`\`\`sh ${name}\n`);
+  if (rest === undefined) throw new Error(`${page} has no block ${name}`);
   return rest.slice(0, rest.indexOf('```')).replaceAll('synod_', 'synod-test_');
 }
 
@@ -105,6 +105,15 @@ describe('docker-compose.yml on a real engine', () => {
     const left = (await volumes()).filter((name) => !before.includes(name));
     const names = ['replica-1', 'replica-2', 'replica-3', 'secret'];
     expect(left.toSorted()).toEqual(names.map((name) => `synod-test_${name}`));
+  });
+
+  test("the README's fault script gives the README's verdict", { timeout: LIMIT_MS }, async () => {
+    const [, verdict] = /^```text\n([^]*?)^```$/m.exec(readFileSync('README.md', 'utf8')) ?? [];
+    const anyReplica = (text = '') => text.replaceAll(/:76[012]0/g, '');
+    expect(verdict).toMatch(/PASSED\n$/);
+    expect(anyReplica(await succeeds(recipe('docker', 'README.md')))).toContain(
+      anyReplica(verdict),
+    );
   });
 
   test('supports each fault, and heal undoes it', { timeout: LIMIT_MS }, async () => {

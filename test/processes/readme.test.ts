@@ -58,9 +58,10 @@ describe('the README', () => {
 
   test('has no commands that this test does not run', () => {
     const needs = blocks.map((block) => block.needs).toSorted();
-    expect(needs).toEqual(['', '', 'install', 'replicas']);
+    expect(needs).toEqual(['', '', 'docker', 'install', 'replicas']);
     // test/package/package.test.ts installs the package, and embed.test.ts runs the program.
-    expect([...pages.matchAll(/^```/gm)]).toHaveLength(2 * (blocks.length + 1));
+    // test/docker runs the block for Docker, and compares the verdict.
+    expect([...pages.matchAll(/^```/gm)]).toHaveLength(2 * (blocks.length + 2));
   });
 
   test('the two commands start a cluster, and the curl lines work against every replica', async ({

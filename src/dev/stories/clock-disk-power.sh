@@ -4,7 +4,7 @@
 set -eu
 # "synod learn" names the built program.
 fault() { if test -n "${FAULT_PROGRAM-}"; then "$FAULT_NODE" "$FAULT_PROGRAM" "$@"; else "$(dirname "$0")/../../../scripts/fault" "$@"; fi; }
-trap 'test $? = 0 || fault heal "$@"' EXIT
+trap 'if test $? = 0; then echo PASSED; else fault heal "$@"; echo FAILED; fi' EXIT
 
 leader=$(fault leader "$@")
 full=$((leader % 3 + 1))
