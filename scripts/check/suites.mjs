@@ -97,8 +97,8 @@ export const SUITES = {
     steps: [tests('cluster', 3)],
   },
   browser: {
-    proves: 'the web UI, the course and the client work in Chromium',
-    tools: ['chromium'],
+    proves: 'the web UI, the course and the client work in Chromium, and a tour in Firefox',
+    tools: ['chromium', 'firefox'],
     setup: ['upgrade'],
     steps: [tests('browser', 2)],
   },

@@ -71,6 +71,7 @@ export async function initCluster(folder: string) {
   return {
     ca,
     cacert,
+    token,
     hostOf,
     kill,
     admin: (ids = IDS) =>

@@ -105,6 +105,8 @@ export async function openView(browser: Browser, url: string, look: Look = {}): 
     locale: language,
     colorScheme: theme,
     reducedMotion: 'reduce',
+    // The browser does not know the CA of a test's cluster.
+    ignoreHTTPSErrors: url.startsWith('https:'),
   });
   onTestFinished(() => context.close());
   context.setDefaultTimeout(WAIT_MS);

@@ -1,12 +1,12 @@
 import { accessSync, constants } from 'node:fs';
 import path from 'node:path';
 
-const NAMES = ['chromium', 'chromium-browser', 'google-chrome'];
+const CHROMIUM = ['chromium', 'chromium-browser', 'google-chrome'];
 
 /** The first of these programs that is on the PATH. */
-export function findBrowser(): string | undefined {
+export function findBrowser(names: readonly string[] = CHROMIUM): string | undefined {
   const folders = (process.env['PATH'] ?? '').split(path.delimiter);
-  return NAMES.flatMap((name) => folders.map((folder) => path.join(folder, name))).find(isProgram);
+  return names.flatMap((name) => folders.map((folder) => path.join(folder, name))).find(isProgram);
 }
 
 function isProgram(file: string): boolean {
