@@ -6,8 +6,8 @@
  * An operation that changes something creates one new revision, however many keys it changes. An
  * operation that changes nothing creates none.
  */
-import { isAccessOperation } from './access/access-codec.ts';
 import { accessSteps } from './access/apply-access.ts';
+import { currentTag } from './access/grant-tags.ts';
 import {
   type Applied,
   type ApplyContext,
@@ -30,7 +30,16 @@ import { leaseSteps } from './leases/lock-and-lease-grants.ts';
 import { isLeaseOperation } from './leases/lease-codec.ts';
 import type { EndLimits } from './leases/lease-end.ts';
 import { keptType } from './literal-types.ts';
-import type { Condition, Delete, Increment, Operation, Put, Revisions } from './operation.ts';
+import {
+  type AdminOperation,
+  type Condition,
+  type Delete,
+  type Increment,
+  isAdminOperation,
+  type Operation,
+  type Put,
+  type Revisions,
+} from './operation.ts';
 import { runToEnd } from './pausable.ts';
 import { quotaSteps } from './quotas/apply-quotas.ts';
 import { isQuotaOperation } from './quotas/quota.ts';
@@ -66,8 +75,7 @@ export function* applySteps(
     return applied;
   }
   if (isLeaseOperation(operation)) return yield* leaseSteps(view, operation, context, limits);
-  if (isAccessOperation(operation)) return yield* accessSteps(view, operation, context);
-  if (isQuotaOperation(operation)) return yield* quotaSteps(view, operation, context);
+  if (isAdminOperation(operation)) return yield* adminSteps(view, operation, context);
   if (operation.type === 'compact') {
     yield* loaded(view, [COMPACTION_KEY]);
     return applyCompact(view, operation, context);
@@ -79,6 +87,20 @@ export function* applySteps(
     return yield* steps(view, operation.prefix, context.revision, limits);
   }
   return yield* transactionSteps(view, operation, context, limits);
+}
+
+function* adminSteps(
+  view: View,
+  operation: AdminOperation,
+  context: ApplyContext,
+): Applying<Applied> {
+  if (operation.condition !== undefined) {
+    const tag = yield* currentTag(view, operation, context);
+    if (!isMet(operation.condition, tag === undefined ? undefined : { revision: tag }))
+      return conditionFailed(undefined, context.revision);
+  }
+  if (isQuotaOperation(operation)) return yield* quotaSteps(view, operation, context);
+  return yield* accessSteps(view, operation, context);
 }
 
 export function isOnOneKey(operation: Operation): operation is KeyOperation {
@@ -205,14 +227,17 @@ function conditionFailed(before: Item | undefined, revision: number): Applied {
  * Whether a key meets a condition (RFC 9110, 13.2.2). An absent key matches no revision, so it
  * fails every `ifMatch` and passes every `ifNoneMatch`.
  */
-export function isMet(condition: Condition | undefined, item: Item | undefined): boolean {
+export function isMet(
+  condition: Condition | undefined,
+  item: Pick<Item, 'revision'> | undefined,
+): boolean {
   if (condition === undefined) return true;
   const { ifMatch, ifNoneMatch } = condition;
   if (ifMatch !== undefined && !isAmong(ifMatch, item)) return false;
   return ifNoneMatch === undefined || !isAmong(ifNoneMatch, item);
 }
 
-function isAmong(revisions: Revisions, item: Item | undefined): boolean {
+function isAmong(revisions: Revisions, item: Pick<Item, 'revision'> | undefined): boolean {
   if (item === undefined) return false;
   return revisions === '*' || revisions.includes(item.revision);
 }

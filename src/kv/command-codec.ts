@@ -39,14 +39,16 @@ import {
 import type { Fence } from './leases/lease-operations.ts';
 import { readRequestedLifetime, writeRequestedLifetime } from './lifetime.ts';
 import { readIncrement, writeIncrement } from './numeric-value.ts';
-import type {
-  ClientCommand,
-  Condition,
-  Delete,
-  Increment,
-  Operation,
-  Put,
-  Revisions,
+import {
+  type AdminOperation,
+  type ClientCommand,
+  type Condition,
+  type Delete,
+  type Increment,
+  isAdminOperation,
+  type Operation,
+  type Put,
+  type Revisions,
 } from './operation.ts';
 import { readQuotaOperation, writeQuotaOperation } from './quotas/quota-records.ts';
 import { isQuotaOperation } from './quotas/quota.ts';
@@ -82,6 +84,11 @@ const QUOTA = TRANSACTION + IF_NONE_MATCH_UNIT;
 const RAISE = COMPACT + IF_NONE_MATCH_UNIT;
 /** Stands before the shape of a put or a transaction that has `exactType`. */
 const EXACT_TYPE = DELETE_RANGE + 2 * IF_NONE_MATCH_UNIT;
+/**
+ * Stands before the shape of a change of access control or of a quota that has a condition. The
+ * condition follows it: a byte with the bits of ifMatch and ifNoneMatch, and then their tags.
+ */
+const CONDITIONAL = DELETE_RANGE + 3 * IF_NONE_MATCH_UNIT;
 const LIFETIME = 128;
 const NO_REVISIONS = 0;
 const ANY_REVISION = 1;
@@ -149,6 +156,8 @@ function writeCommand(sink: ByteSink, command: ClientCommand): void {
   const problem = fenceProblem(operation, fence);
   if (problem !== undefined) throw new Error(problem);
   if (hasExactType(operation)) sink.writeByte(EXACT_TYPE);
+  if (isAdminOperation(operation) && operation.condition)
+    writeAdminCondition(sink, operation.condition);
   sink.writeByte(shapeOf(operation));
   writeOperation(sink, operation);
 }
@@ -195,8 +204,7 @@ export function decodeCommand(bytes: Uint8Array): ClientCommand {
   const sender = units % REMARKS_UNIT >= SENDER_UNIT ? readSender(reader) : undefined;
   const remarks = units >= REMARKS_UNIT ? readRemarks(reader, sender !== undefined) : undefined;
   const by = sender && remarks?.subject ? { subject: remarks.subject, ...sender } : sender;
-  const shape = reader.readByte();
-  const operation = shape === EXACT_TYPE ? readWithExactType(reader) : readOperation(reader, shape);
+  const operation = readMarkedOperation(reader, reader.readByte());
   reader.finish();
   const problem = fenceProblem(operation, fence);
   if (problem !== undefined) reader.refuse(problem);
@@ -299,6 +307,31 @@ function writeRevisions(sink: ByteSink, revisions: Revisions | undefined): void 
   for (const revision of revisions) sink.writeCount(revision);
 }
 
+function writeAdminCondition(sink: ByteSink, condition: Condition): void {
+  const shape = conditionShape(condition);
+  if (shape === 0) throw new Error('condition is empty');
+  sink.writeByte(CONDITIONAL);
+  sink.writeByte(shape);
+  writeRevisions(sink, condition.ifMatch);
+  writeRevisions(sink, condition.ifNoneMatch);
+}
+
+function readMarkedOperation(reader: ByteReader, shape: number): Operation {
+  if (shape === EXACT_TYPE) return readWithExactType(reader);
+  return shape === CONDITIONAL ? readWithCondition(reader) : readOperation(reader, shape);
+}
+
+function readWithCondition(reader: ByteReader): AdminOperation {
+  const shape = reader.readByte();
+  const condition = readCondition(reader, shape);
+  if (condition === undefined || conditionShape(condition) !== shape)
+    return reader.refuse('unknown condition');
+  const operation = readOperation(reader, reader.readByte());
+  return isAdminOperation(operation)
+    ? { condition, ...operation }
+    : reader.refuse('only a change of access control or of a quota has tags');
+}
+
 function readWithExactType(reader: ByteReader): Put | Transaction {
   const operation = readOperation(reader, reader.readByte());
   return operation.type === 'put' || operation.type === 'transaction'
@@ -324,9 +357,7 @@ function readOperation(reader: ByteReader, shape: number): Operation {
   if (isUnused) reader.refuse(`unknown shape ${shape}`);
   if (key.length < MIN_KEY_BYTES) reader.refuse('key is empty');
   const prev = shape % IF_MATCH_UNIT >= PREV;
-  const ifMatch = readRevisions(reader, Math.floor(shape / IF_MATCH_UNIT) % 4);
-  const ifNoneMatch = readRevisions(reader, Math.floor(shape / IF_NONE_MATCH_UNIT) % 4);
-  const condition = conditionOf(ifMatch, ifNoneMatch);
+  const condition = readCondition(reader, shape);
   if (kind === DELETE) return withCondition({ type: 'delete', key, prev }, condition);
   if (kind === INCREMENT) {
     if (prev) return reader.refuse(`unknown shape ${shape}`);
@@ -357,10 +388,9 @@ function readRevisions(reader: ByteReader, shape: number): Revisions | undefined
   return revisions;
 }
 
-function conditionOf(
-  ifMatch: Revisions | undefined,
-  ifNoneMatch: Revisions | undefined,
-): Condition | undefined {
+function readCondition(reader: ByteReader, shape: number): Condition | undefined {
+  const ifMatch = readRevisions(reader, Math.floor(shape / IF_MATCH_UNIT) % 4);
+  const ifNoneMatch = readRevisions(reader, Math.floor(shape / IF_NONE_MATCH_UNIT) % 4);
   if (ifMatch === undefined && ifNoneMatch === undefined) return undefined;
   const first = ifMatch === undefined ? {} : { ifMatch };
   const second = ifNoneMatch === undefined ? {} : { ifNoneMatch };

@@ -1,4 +1,5 @@
 /** The operations that clients can request. See command-codec.ts for their encoding in the log. */
+import { isAccessOperation } from './access/access-codec.ts';
 import type { AccessOperation, Sender } from './access/access-operations.ts';
 import type { CommandId } from './command-id.ts';
 import type { IdempotencyKey } from './idempotency.ts';
@@ -6,7 +7,7 @@ import type { Key } from './key.ts';
 import type { RecordBackup } from './last-backup.ts';
 import type { Fence, LeaseOperation } from './leases/lease-operations.ts';
 import type { RequestedLifetime } from './lifetime.ts';
-import type { QuotaOperation } from './quotas/quota.ts';
+import { isQuotaOperation, type QuotaOperation } from './quotas/quota.ts';
 import type { Compact, FirstRevision } from './revisions.ts';
 import { type Action, hasAction, type Transaction } from './transactions/transaction.ts';
 import { unreachable } from '../runtime/assert.ts';
@@ -60,6 +61,14 @@ export interface Increment {
   readonly condition?: Condition;
 }
 
+/**
+ * A change of access control or of a quota. Its condition is on the token, user or quota that it
+ * names, and lists tags (access/grant-tags.ts) in place of revisions.
+ */
+export type AdminOperation = (AccessOperation | QuotaOperation) & {
+  readonly condition?: Condition;
+};
+
 export type Operation =
   | Put
   | Delete
@@ -69,9 +78,12 @@ export type Operation =
   | Compact
   | FirstRevision
   | RecordBackup
-  | QuotaOperation
   | LeaseOperation
-  | AccessOperation;
+  | AdminOperation;
+
+export function isAdminOperation(operation: Operation): operation is AdminOperation {
+  return isAccessOperation(operation) || isQuotaOperation(operation);
+}
 
 /** Whether the operation may add data. Such operations are refused while disks are full. */
 export function grows(operation: Operation): boolean {

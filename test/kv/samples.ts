@@ -18,7 +18,12 @@ import {
   MAX_TTL_MS,
 } from '../../src/kv/lifetime.ts';
 import { ORDERS } from '../../src/kv/list-selection.ts';
-import type { ClientCommand, Condition, Operation } from '../../src/kv/operation.ts';
+import type {
+  AdminOperation,
+  ClientCommand,
+  Condition,
+  Operation,
+} from '../../src/kv/operation.ts';
 import { END_OF_KEYS } from '../../src/kv/system-records.ts';
 import {
   type Action,
@@ -181,6 +186,24 @@ export function anyListOptions(revision: fc.Arbitrary<number>) {
   };
 }
 
+const anyQuotaOperation: fc.Arbitrary<AdminOperation> = fc.oneof(
+  fc.record({ type: fc.constant('quotaDelete' as const), prefix: fc.string() }),
+  fc.record(
+    {
+      type: fc.constant('quotaSet' as const),
+      prefix: fc.string(),
+      maxKeys: fc.option(fc.maxSafeNat(), { nil: undefined }),
+      maxBytes: fc.option(fc.maxSafeNat(), { nil: undefined }),
+      keeps: fc.constantFrom('keys' as const, 'bytes' as const),
+    },
+    { requiredKeys: ['type', 'prefix', 'maxKeys', 'maxBytes'] },
+  ),
+);
+
+function conditional(operations: fc.Arbitrary<AdminOperation>): fc.Arbitrary<AdminOperation> {
+  return fc.tuple(operations, anyCondition).map(([one, condition]) => ({ ...one, condition }));
+}
+
 export const anyOperation: fc.Arbitrary<Operation> = fc.oneof(
   fc.record(
     {
@@ -225,17 +248,8 @@ export const anyOperation: fc.Arbitrary<Operation> = fc.oneof(
     { requiredKeys: ['type', 'revision'] },
   ),
   fc.record({ type: fc.constant('firstRevision' as const) }),
-  fc.record({ type: fc.constant('quotaDelete' as const), prefix: fc.string() }),
-  fc.record(
-    {
-      type: fc.constant('quotaSet' as const),
-      prefix: fc.string(),
-      maxKeys: fc.option(fc.maxSafeNat(), { nil: undefined }),
-      maxBytes: fc.option(fc.maxSafeNat(), { nil: undefined }),
-      keeps: fc.constantFrom('keys' as const, 'bytes' as const),
-    },
-    { requiredKeys: ['type', 'prefix', 'maxKeys', 'maxBytes'] },
-  ),
+  anyQuotaOperation,
+  conditional(anyQuotaOperation),
   fc.record(
     {
       type: fc.constant('recordBackup' as const),
@@ -398,7 +412,12 @@ export const anyCommand: fc.Arbitrary<ClientCommand> = fc.oneof(
   fc.record(
     {
       id: anyId,
-      operation: fc.oneof(anyOperation, anyLeaseOperation, anyAccessOperation),
+      operation: fc.oneof(
+        anyOperation,
+        anyLeaseOperation,
+        anyAccessOperation,
+        conditional(anyAccessOperation),
+      ),
       fence: anyFence,
       by: anySender,
       note: anyRemark,

@@ -101,7 +101,7 @@ export function readQuotaOperation(reader: ByteReader): QuotaOperation {
   };
 }
 
-function writeLimits(sink: ByteSink, { maxBytes, maxKeys }: QuotaLimits): void {
+export function writeLimits(sink: ByteSink, { maxBytes, maxKeys }: QuotaLimits): void {
   for (const limit of [maxKeys, maxBytes]) {
     sink.writeByte(limit === undefined ? 0 : 1);
     if (limit !== undefined) sink.writeCount(limit);

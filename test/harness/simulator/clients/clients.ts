@@ -14,6 +14,7 @@ import { Random, type RandomStreams } from '../random.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
 import type { Trace } from '../trace/trace.ts';
 import type { VirtualTime } from '../time/virtual-time.ts';
+import { AdminConditions } from './admin-conditions.ts';
 import { Calls, type ReadRequest } from './calls.ts';
 import { AgeCheck } from './reads.ts';
 import { Client, ReadConsistencies } from './client.ts';
@@ -98,8 +99,17 @@ export class Clients {
       const times = { thinkMs: plan.quotasEveryMs, deadlineMs: plan.deadlineMs };
       const own = streams.of('quota admin');
       const keeps = ofTeams('kept limits');
+      const conditions = new AdminConditions(streams.of('quota conditions'));
       this.#others.push(
-        new QuotaAdmin({ ...shared, ...times, random: own, probes, log: ghost.log, keeps }),
+        new QuotaAdmin({
+          ...shared,
+          ...times,
+          random: own,
+          probes,
+          log: ghost.log,
+          keeps,
+          conditions,
+        }),
       );
     }
     if (plan.hasTypes === true) {
@@ -117,6 +127,7 @@ export class Clients {
         everyMs: plan.tokensEveryMs,
         deadlineMs: plan.deadlineMs,
         random: streams.of('admin'),
+        conditions: new AdminConditions(streams.of('token conditions')),
         expiries: plan.hasExpiringTokens ? streams.of('token expiries') : undefined,
         teams: ofTeams('team rules'),
         wallets,

@@ -3,13 +3,14 @@
  * deletes them again. The admin also undoes recent revisions, with a transaction as `synod undo`
  * sends it.
  */
-import type { Operation } from '../../../../src/kv/operation.ts';
+import type { AdminOperation, Operation } from '../../../../src/kv/operation.ts';
 import type { Action, Guard } from '../../../../src/kv/transactions/transaction.ts';
 import type { ChosenLog } from '../ghost/chosen-log.ts';
 import { check } from '../ghost/invariant.ts';
 import { areSameQuotas } from '../ghost/model/quota-model.ts';
 import { Random } from '../random.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
+import type { AdminConditions } from './admin-conditions.ts';
 import type { LeaseClientOptions } from './lease-client.ts';
 import { WORLD } from './wallets.ts';
 import { identifyingGuard } from './writes.ts';
@@ -18,6 +19,7 @@ interface QuotaAdminOptions extends Omit<LeaseClientOptions, 'holders' | 'number
   readonly log: ChosenLog;
   /** Decides which limit a change keeps. Absent if each one sets both. */
   readonly keeps: Random | undefined;
+  readonly conditions: AdminConditions;
 }
 
 const MAX_UNDONE_REVISIONS = 10;
@@ -58,11 +60,12 @@ export class QuotaAdmin {
   }
 
   #act(random: Random, at: SimulatedReplica): void {
-    const { calls, deadlineMs, probes } = this.#options;
+    const { calls, conditions, deadlineMs, log, probes } = this.#options;
     const isUndo = random.chance(0.4);
     calls.write(
       { client: WORLD, at, deadlineMs },
-      (number) => (isUndo ? this.#undo(random, number) : this.#change(random)),
+      (number) =>
+        isUndo ? this.#undo(random, number) : conditions.add(this.#change(random), log.model),
       (outcome) => {
         const isRefused = outcome.type === 'applied' && outcome.answer.type === 'quotaExceeded';
         if (isUndo && isRefused) probes.reached('undoOverQuota');
@@ -71,7 +74,7 @@ export class QuotaAdmin {
     );
   }
 
-  #change(random: Random): Operation {
+  #change(random: Random): AdminOperation {
     const { keys, log } = this.#options;
     const prefix = random.pick(['', 'k', random.pick(keys)]);
     if (random.chance(0.25)) return { type: 'quotaDelete', prefix };

@@ -18,6 +18,7 @@ import { check } from '../ghost/invariant.ts';
 import type { Random } from '../random.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
 import type { VirtualTime } from '../time/virtual-time.ts';
+import type { AdminConditions } from './admin-conditions.ts';
 import type { Calls } from './calls.ts';
 import { userChanges, userCreation } from './user-changes.ts';
 import { type Wallets, WORLD } from './wallets.ts';
@@ -36,6 +37,7 @@ export interface AdminOptions {
   readonly expiries: Random | undefined;
   /** Draws `ownLeases`, rates and declarations. Absent if there are none. */
   readonly teams: Random | undefined;
+  readonly conditions: AdminConditions;
   readonly time: VirtualTime;
   readonly choices: Choices;
   readonly calls: Calls;
@@ -237,14 +239,14 @@ export class Admin {
   }
 
   #send(share: number, operations: readonly AccessOperation[]): void {
-    const { calls, deadlineMs, replicas } = this.#options;
+    const { calls, conditions, deadlineMs, ghost, replicas } = this.#options;
     const up = replicas.filter(({ isUp }) => isUp);
     const at = up[Math.floor(share * up.length)];
     if (at === undefined) return;
     for (const operation of operations) {
       calls.write(
         { client: WORLD, at, deadlineMs },
-        () => operation,
+        () => conditions.add(operation, ghost.log.model),
         () => undefined,
       );
     }

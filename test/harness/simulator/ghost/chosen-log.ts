@@ -12,7 +12,7 @@ import {
 } from '../../../../src/kv/deferred-writes.ts';
 import type { IdempotencyLimits } from '../../../../src/kv/idempotency.ts';
 import type { LeaseLimits } from '../../../../src/kv/leases/lease-operations.ts';
-import type { ClientCommand } from '../../../../src/kv/operation.ts';
+import { type ClientCommand, isAdminOperation } from '../../../../src/kv/operation.ts';
 import type { Quotas } from '../../../../src/kv/quotas/quota.ts';
 import { type Ballot, ZERO_BALLOT } from '../../../../src/paxos/ballot.ts';
 import type { Command, Slot } from '../../../../src/paxos/command.ts';
@@ -352,6 +352,8 @@ export class ChosenLog {
       token?.rules.some((rule) => 'ownLeases' in rule)
     )
       this.#probes.reached('ownLeaseRenewed');
+    if (isAdminOperation(operation) && operation.condition?.ifMatch !== undefined)
+      this.#probes.reached(result.answer.type === 'conditionFailed' ? 'tagOutdated' : 'tagMatched');
     leaseAnswered(this.#probes, operation, result.answer);
     extendedAnswered(this.#probes, operation, result.answer, revision);
     quotaAnswered(this.#probes, operation, result.answer, { before, after: this.model.quotas });

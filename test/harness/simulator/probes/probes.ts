@@ -205,6 +205,8 @@ export const PROBES = {
   keyAbsent: 'a put found no key whose value or lifetime it could keep',
   deletedWithPrev: 'a deletion returned several items',
   sortedListCut: 'the limit cut off a sorted list',
+  tagMatched: 'a token, user or quota was changed on the condition that it was as the admin saw it',
+  tagOutdated: 'a change of a token, user or quota was refused because of its condition',
   quotaExceeded: 'a quota refused a write',
   undoOverQuota: 'a quota refused an undo',
   shrunkAboveQuota: 'a write reduced the usage, which stayed above a lowered quota',

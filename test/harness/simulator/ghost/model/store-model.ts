@@ -3,6 +3,7 @@
  * written from the API's description, without any code of the product.
  */
 import type { AccessOperation } from '../../../../../src/kv/access/access-operations.ts';
+import { tagOfQuota, tagOfToken, tagOfUser } from '../../../../../src/kv/access/grant-tags.ts';
 import type { KeptAnswer } from '../../../../../src/kv/answer.ts';
 import type { Item } from '../../../../../src/kv/item.ts';
 import {
@@ -12,6 +13,7 @@ import {
 } from '../../../../../src/kv/leases/lease-operations.ts';
 import type { RequestedLifetime } from '../../../../../src/kv/lifetime.ts';
 import type {
+  AdminOperation,
   ClientCommand,
   Condition,
   Delete,
@@ -131,9 +133,6 @@ export class StoreModel {
       }
       case 'quotaSet':
       case 'quotaDelete':
-        return this.#quotas.apply(operation)
-          ? this.#changed({ type: 'quotaChanged', revision: this.#revision + 1 }, [])
-          : this.#unchanged({ type: 'quotaAbsent', revision: 0 });
       case 'accessBegin':
       case 'accessSwitch':
       case 'tokenCreate':
@@ -141,7 +140,7 @@ export class StoreModel {
       case 'tokenRenew':
       case 'tokenDelete':
       case 'usersChange':
-        return this.#changeAccess(operation, at);
+        return this.#administer(operation, at);
       default:
         return this.#lease(operation, at);
     }
@@ -171,6 +170,32 @@ export class StoreModel {
     if (!hasChanged) return this.#unchanged({ ...answer, revision: 0 });
     const writes = gone.map(({ isExpired, key }) => ({ key, item: undefined, isExpired }));
     return this.#changed({ ...answer, revision: next }, writes);
+  }
+
+  /** The tag of what the operation names. Only the hash is the product's: the fields are the model's. */
+  tagOf(operation: AdminOperation): number | undefined {
+    const { tokens, users } = this.access.state;
+    if ('prefix' in operation) {
+      const quota = this.quotas.get(operation.prefix);
+      return quota && tagOfQuota(quota);
+    }
+    if ('name' in operation) {
+      const token = tokens.get(operation.name);
+      return token && tagOfToken({ ...token, issuedRevision: [...token.ends.keys()].at(-1) ?? 0 });
+    }
+    const change = 'change' in operation ? operation.change : undefined;
+    const user = change && 'user' in change ? users.get(change.user) : undefined;
+    return user && tagOfUser({ ...user, createdRevision: user.created });
+  }
+
+  #administer(operation: AdminOperation, at: ModelMoment): ModelResult {
+    const tag = operation.condition && this.tagOf(operation);
+    if (!allows(operation.condition, tag === undefined ? undefined : { revision: tag }))
+      return this.#failed(undefined);
+    if (!('prefix' in operation)) return this.#changeAccess(operation, at);
+    return this.#quotas.apply(operation)
+      ? this.#changed({ type: 'quotaChanged', revision: this.#revision + 1 }, [])
+      : this.#unchanged({ type: 'quotaAbsent', revision: 0 });
   }
 
   #changeAccess(operation: AccessOperation, { timeMs }: ModelMoment): ModelResult {
@@ -331,13 +356,16 @@ export class StoreModel {
   }
 }
 
-function allows(condition: Condition | undefined, item: Item | undefined): boolean {
+function allows(
+  condition: Condition | undefined,
+  item: Pick<Item, 'revision'> | undefined,
+): boolean {
   const { ifMatch, ifNoneMatch } = condition ?? {};
   if (ifMatch !== undefined && !names(ifMatch, item)) return false;
   return ifNoneMatch === undefined || !names(ifNoneMatch, item);
 }
 
 /** An absent item matches no revision. */
-function names(revisions: Revisions, item: Item | undefined): boolean {
+function names(revisions: Revisions, item: Pick<Item, 'revision'> | undefined): boolean {
   return item !== undefined && (revisions === '*' || revisions.includes(item.revision));
 }

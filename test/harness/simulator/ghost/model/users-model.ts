@@ -2,9 +2,10 @@
  * The intended behaviour of users and roles, in simple maps: written from etcd's description, without
  * any code of the product. Simulated permissions are all on prefixes, and stay far below the limits.
  */
+import type { Rates } from '../../../../../src/kv/access/rates.ts';
 import type { Permission, UsersChange, UsersRefusal } from '../../../../../src/kv/access/users.ts';
 
-interface ModelUser {
+interface ModelUser extends Rates {
   readonly hash: string | undefined;
   readonly created: number;
   readonly issued: number;
@@ -54,11 +55,16 @@ function changeUser(
   const user = users.get(change.user);
   if (change.type === 'userAdd' && user !== undefined) return 'userExists';
   if (change.type !== 'userAdd' && user === undefined) return 'userAbsent';
-  if (change.type === 'userRates') return undefined;
+  if (change.type === 'userRates') {
+    const rate = (field: keyof Rates) => (change.keeps?.includes(field) ? user : change)?.[field];
+    const rates = { ratePerSecond: rate('ratePerSecond'), bytesPerSecond: rate('bytesPerSecond') };
+    return user && void users.set(change.user, { ...user, ...rates });
+  }
   const own = new Set(user?.roles);
   if (change.type === 'userDelete') return void users.delete(change.user);
   if (!('role' in change)) {
     return void users.set(change.user, {
+      ...user,
       hash: change.password?.hash,
       created: user?.created ?? next,
       issued: next,
@@ -71,6 +77,7 @@ function changeUser(
   else if (own.has(change.role)) return 'same';
   else own.add(change.role);
   return void users.set(change.user, {
+    ...user,
     hash: user?.hash,
     created: user?.created ?? 0,
     issued: user?.issued ?? 0,
