@@ -23,10 +23,9 @@ const DRAWN = [
   'livelock',
   'blackbox',
   'multi',
-  'ordinary-read',
   'saved-trip',
-  'forgetful',
-  'late-accept',
+  'old-disk',
+  'two-majorities',
 ];
 /** ```` ```text NAME ````: the drawing of a scenario. */
 const DRAWING = /^```text (?!explore\n)(\S+)\n([^]*?)^```$/gm;
