@@ -56,7 +56,9 @@ export function writesRow({ disk }: Replica, { rows }: Words): Omit<Row, 'isNew'
 }
 
 export function votersRow({ core }: Replica, { rows }: Words): Omit<Row, 'isNew'> {
-  return { name: rows.voters, value: showVoters(core.membership), isDurable: true };
+  // Without spaces, a narrow table does not break the list.
+  const value = showVoters(core.membership).replaceAll(' ', ',');
+  return { name: rows.voters, value, isDurable: true };
 }
 
 function ballotOf({ role }: CoreState, show: ShowBallot): string {

@@ -24,9 +24,11 @@ const KEEP_RIGHT = 6;
 
 export function ringOf(names: readonly string[]): Places {
   const radius = names.length > 3 ? RING_RADIUS : 0.9 * RING_RADIUS;
+  // Four form a square. In a diamond, the logs of the outer two would not fit into the picture.
+  const first = names.length === 4 ? -Math.PI / 4 : 0;
   const points = names.map((name, index) => {
-    const angle = (2 * Math.PI * index) / names.length;
-    const y = RING_MARGIN + radius * (1 - Math.cos(angle));
+    const angle = first + (2 * Math.PI * index) / names.length;
+    const y = RING_MARGIN + radius * (Math.cos(first) - Math.cos(angle));
     return [name, { x: WIDTH / 2 + RING_RADIUS * Math.sin(angle), y }] as const;
   });
   return { of: new Map(points), height: Math.max(...points.map(([, { y }]) => y)) + RING_MARGIN };

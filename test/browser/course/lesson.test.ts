@@ -122,6 +122,13 @@ describe.skipIf(!hasBrowser)('the course', () => {
           await toEnd(figure);
           const log = figure.locator('.course-grid .scroll');
           expect(await log.evaluate((one) => one.scrollWidth - one.clientWidth)).toBe(0);
+          const overhang = await figure.locator('svg:has(.machines-machine)').evaluate((svg) => {
+            const { left, right } = svg.getBoundingClientRect();
+            const machines = [...svg.querySelectorAll('.machines-machine')];
+            const boxes = machines.map((one) => one.getBoundingClientRect());
+            return Math.max(...boxes.flatMap((box) => [left - box.left, box.right - right]));
+          });
+          expect(overhang, 'the logs of the machines').toBeLessThanOrEqual(0);
         }
       }
       for (const name of ['suspect', 'two-majorities']) {

@@ -32,7 +32,7 @@ function standingsIn({ tables }: Scene): unknown[] {
 /** Continues a scenario from where its drawing starts. Each number picks a possible action. */
 function wander(name: string, picks: readonly number[], never: readonly Action['type'][]): Scene {
   const { actions, setting } = scenarioNamed(name);
-  const taken = actions.slice(0, (setting.startsAt ?? 0) + 1);
+  const taken = actions.slice(0, setting.startsAt);
   const network = networkAtStart(setting, 'en');
   for (const action of taken) network.apply(action, 0);
   for (const [index, pick] of picks.entries()) {

@@ -9,7 +9,6 @@ const R1_LEADS = `
   deliver rest
   tick R1 10
   deliver rest
-  start
 `;
 
 const R3_AND_R4_GO_ON = `
@@ -28,10 +27,12 @@ export const TWO_MAJORITIES: Story = {
     'zh-CN': 'R4 替换 R1，却没有用停止命令。新旧投票者各自的多数派，为同一个槽位选定了不同的值。',
   },
   script: `${R1_LEADS}
-  say R1, R2 and R3 vote. The leader R1 proposes that R4 takes its place, and then proposes 'cat'.
-  zh 投票者是 R1、R2、R3。领导者 R1 提议由 R4 接替自己，紧接着又提议 'cat'。
-  lanes
   break stop
+  start
+
+  say R1, R2 and R3 vote. In an ordinary command, the leader R1 proposes that R4 take its place. Then it proposes 'cat'.
+  zh 投票者是 R1、R2、R3。领导者 R1 用一条普通命令提议由 R4 接替自己，紧接着又提议 'cat'。
+  lanes
   replace R1
   propose R1 cat
 
@@ -61,6 +62,8 @@ export const STOP: Story = {
     'zh-CN': '随意丢弃消息、让副本崩溃、发起新一轮，只是不要清空磁盘。你能让一个槽位选定两个值吗？',
   },
   script: `${R1_LEADS}
+  start
+
   say R1, R2 and R3 vote. The leader R1 proposes a stop, in which R4 takes its place. After that, it refuses 'cat'.
   zh 投票者是 R1、R2、R3。领导者 R1 提议一条停止命令，由 R4 接替自己。此后它拒绝提议 'cat'。
   lanes

@@ -13,11 +13,11 @@ const R2_FORGETS_CAT = `
   crash R3
   start
 
-  say R1 leads, and R3 is down. The disk of R2 is copied. Then R1 and R2 choose 'cat'.
-  zh R1 是领导者，R3 已停机。有人拷贝了 R2 的磁盘。随后 R1 和 R2 选定了 'cat'。
+  say R1 leads, and R3 is down. The disk of R2 is copied just before R2 votes for 'cat'.
+  zh R1 是领导者，R3 已停机。就在 R2 投票给 'cat' 之前，有人拷贝了它的磁盘。
   lanes
-  copy R2
   propose R1 cat
+  copy R2
   deliver accept R1 > R2 R3
   deliver accepted R2 > R1
 `;
