@@ -161,12 +161,12 @@ export const ENGLISH = {
   disks: {
     title: 'A replica returns with an old disk',
     before: [
-      'The proof assumes that acceptors never forget, and that the voters never change. A real cluster can promise neither. Here are the two rules that Synod adds, each first switched off and then on.',
-      'Somebody restores a replica from a backup, or rolls its virtual machine back. Its files are intact, but its latest votes are gone. It cannot see that, but its peers can. So every message says how many writes its sender has made, and how many writes of the receiver it knows of.',
+      'The proof assumes that acceptors never forget, and that the voters never change. A real cluster can promise neither. Here are two rules that Synod adds, each first switched off and then on.',
+      'Somebody restores a replica from a backup, or rolls its virtual machine back. Its files are intact, but its latest votes are gone. It cannot see that, but its peers can. So every message says how often its sender has written to disk, and how often the receiver has, as far as the sender knows.',
       'A replica that has fewer writes than a peer knows of is a **suspect**. **A suspect never promises or votes.** Play the first two runs, and watch slot 2.',
     ],
     after: [
-      'The rule has a price: while R1 is down, nothing can be chosen. A real suspect then asks the others to take it back as a new member, which copies their data before it votes.',
+      'The rule has a price: while R1 is down, nothing can be chosen. Once the other two work again, a real suspect rejoins as a new member. It copies their data, and only then votes again.',
       '**The rule needs a witness.** In the third run, the only replica that knows of the lost write crashes first, and `cat` is lost after all. The rule also misses a disk that has grown back to its old length before a witness speaks. Synod can often detect such a fork when R1 returns, but it cannot keep both histories. So never start a replica from a copy of its disk.',
     ],
   },
