@@ -38,15 +38,24 @@ const OWN_CERTIFICATE =
 const NO_TLS = /:wrong version number:|type InvalidContentType/;
 const MS_PER_S = 1000;
 
+interface Unanswered {
+  readonly cutoff: Cutoff;
+  readonly endpoint: string;
+  readonly limitMs: number;
+  /** Whether the replica has answered a later request, so that this one was in no queue. */
+  readonly wasOvertaken: boolean;
+}
+
 /** Classifies an attempt that timed out or whose connection failed. */
 export function failureOf(
   error: unknown,
-  { cutoff, endpoint, limitMs }: { cutoff: Cutoff; endpoint: string; limitMs: number },
+  { cutoff, endpoint, limitMs, wasOvertaken }: Unanswered,
 ): Failed {
   const common = { isSilent: true, retryAfterMs: 0, cause: error, retryable: true } as const;
   const isUnsent = unsent.has(cutoff.signal);
   if (cutoff.signal.aborted) {
-    const detail = `${endpoint} did not respond within ${Math.round(limitMs)} ms${browserAdvice()}`;
+    const advice = wasOvertaken ? '' : browserAdvice();
+    const detail = `${endpoint} did not respond within ${Math.round(limitMs)} ms${advice}`;
     return { ...common, code: 'no_answer', detail, outcome: isUnsent ? 'not_applied' : 'unknown' };
   }
   const reason = error instanceof Error && error.cause instanceof Error ? error.cause : error;

@@ -174,7 +174,7 @@ function openRequests(endpoints: readonly string[], options: ConnectOptions): Re
   if (options.fetch !== undefined && (options.ca ?? options.cert)) {
     throw new TypeError('connect: ca, cert and key do not apply to a custom fetch: set them there');
   }
-  const { timeoutMs = TIMEOUT_MS, token, tokenGraceMs } = options;
+  const { timeoutMs = TIMEOUT_MS, token, tokenGraceMs, tokenTimeoutMs } = options;
   const node =
     options.fetch === undefined ? renewingFetch(options, TLS_FILES.get(options)) : undefined;
   const { fetch = node?.fetch ?? globalThis.fetch } = options;
@@ -185,6 +185,7 @@ function openRequests(endpoints: readonly string[], options: ConnectOptions): Re
     timeoutMs,
     token,
     tokenGraceMs,
+    tokenTimeoutMs,
     hasCertificate: Boolean(options.cert),
     close: node?.close,
   });

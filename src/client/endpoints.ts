@@ -10,6 +10,8 @@ const AVOIDED_MS = 5_000;
 export class Endpoints {
   readonly all: readonly string[];
   readonly #silentSinceMs = new Map<string, number>();
+  /** For each replica, when the newest request that it has answered was sent. */
+  readonly #answeredMs = new Map<string, number>();
   #current: string;
 
   constructor(urls: readonly string[]) {
@@ -37,6 +39,15 @@ export class Endpoints {
   follow(leader: string | null): void {
     const found = leader === null ? undefined : this.all.find((one) => isSameOrigin(one, leader));
     if (found !== undefined && !this.#isAvoided(found)) this.#current = found;
+  }
+
+  noteAnswer(endpoint: string, sentAtMs: number): void {
+    if (!this.hasAnsweredSince(endpoint, sentAtMs)) this.#answeredMs.set(endpoint, sentAtMs);
+  }
+
+  /** Whether the replica has answered a request that was sent after `sinceMs`. */
+  hasAnsweredSince(endpoint: string, sinceMs: number): boolean {
+    return (this.#answeredMs.get(endpoint) ?? -Infinity) > sinceMs;
   }
 
   #isAvoided(endpoint: string): boolean {

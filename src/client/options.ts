@@ -28,6 +28,11 @@ export interface ConnectOptions extends TlsOptions {
    * function has time to pick up the new one. Defaults to 10 s for a JWT, and otherwise to 0.
    */
   readonly tokenGraceMs?: number | undefined;
+  /**
+   * How long the `token` function may take, on top of a call's timeout: `Infinity` if it asks a
+   * person. By default, its time counts against the call's timeout.
+   */
+  readonly tokenTimeoutMs?: number | undefined;
   /** The timeout for each call, including retries. Defaults to 10 s. */
   readonly timeoutMs?: number | undefined;
   /** A custom `fetch` to use instead of the platform's. */
@@ -145,6 +150,7 @@ const STRINGS = kind(
 export const CONNECT: Kinds<ConnectOptions> = {
   token: kind('a string or a function', (token) => TEXT.accepts(token) || FUNCTION.accepts(token)),
   tokenGraceMs: TIME,
+  tokenTimeoutMs: TIME,
   timeoutMs: TIME,
   ca: PEM,
   cert: PEM,

@@ -5,6 +5,7 @@
  * retried only if the previous attempt definitely had no effect.
  */
 import { type Failed, failureOf, refusalOf, unsent } from './attempt.ts';
+import { Causes } from './cause.ts';
 import { Cutoff, pause } from './cutoff.ts';
 import { Endpoints } from './endpoints.ts';
 import { Aborted, errorOf, type Outcome } from './errors.ts';
@@ -33,7 +34,7 @@ export interface Request extends CallOptions {
   readonly body?: string | Uint8Array | undefined;
   /** Whether the request is idempotent, and so safe to retry. */
   readonly isRetryable: boolean;
-  /** Marks a POST that only reads. */
+  /** Marks a request that changes nothing, whatever its method. */
   readonly isRead?: boolean | undefined;
   /** The idempotency key. `true` generates one per call, shared by all of its attempts. */
   readonly idempotencyKey?: string | boolean | undefined;
@@ -64,6 +65,7 @@ export interface RequestsOptions {
   readonly timeoutMs: number;
   readonly token: string | (() => string | Promise<string>) | undefined;
   readonly tokenGraceMs: number | undefined;
+  readonly tokenTimeoutMs: number | undefined;
   readonly hasCertificate: boolean;
 }
 
@@ -72,6 +74,9 @@ const ATTEMPT_MS = 2_000;
 const MAX_ATTEMPT_MS = 60_000;
 const FIRST_PAUSE_MS = 50;
 const MAX_PAUSE_MS = 500;
+/** A retry with less time would only turn a refused write into one that may have happened. */
+const MIN_RETRY_MS = 20;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 /** A wrong date must neither silence a watch for good nor overflow a timer. */
 const MAX_RETRY_AFTER_MS = 300_000;
 /** The maximum time to retry: the server remembers an `Idempotency-Key` for ten minutes. */
@@ -233,19 +238,34 @@ export class Requests {
   async #untilResponse<T>(given: Request, read: Read<T>): Promise<T> {
     const request = withKey(given);
     const { isRetryable, signal, timeoutMs = this.#options.timeoutMs } = request;
-    const { token } = this.#options;
+    const { token, tokenTimeoutMs } = this.#options;
     const isWrite = isWriting(request);
     const isKeyed = request.headers?.['idempotency-key'] !== undefined;
     let untilMs = performance.now() + (isKeyed ? Math.min(timeoutMs, RETRIED_MS) : timeoutMs);
-    const latestMs = untilMs + (request.waitMs ?? 0);
+    let latestMs = untilMs + (request.waitMs ?? 0);
     let outcome: Outcome = request.isContinued === true ? 'unknown' : 'not_applied';
     const endings = [signal, this.#endOf(request)];
+    /** After this time, the server may have forgotten an attempt that took effect. */
+    let forgottenMs = outcome === 'unknown' ? performance.now() + RETRIED_MS : Infinity;
+    const awaitToken = async (asked: PromiseLike<unknown>): Promise<unknown> => {
+      const beganMs = performance.now();
+      const limitMs =
+        tokenTimeoutMs === undefined
+          ? Math.min(untilMs - beganMs, RETRIED_MS)
+          : Math.min(tokenTimeoutMs, forgottenMs - beganMs, MAX_TIMER_MS);
+      const text = await inTime(asked, { endings, outcome, limitMs });
+      if (tokenTimeoutMs === undefined) return text;
+      const waitedMs = Math.max(0, Math.min(performance.now() - beganMs, forgottenMs - untilMs));
+      untilMs += waitedMs;
+      latestMs += waitedMs;
+      return text;
+    };
     const currentToken = (): unknown => {
       const asked = typeof token === 'function' ? token() : token;
-      return isPending(asked) ? inTime(asked, { endings, outcome, untilMs }) : asked;
+      return isPending(asked) ? awaitToken(asked) : asked;
     };
     let refusals = 0;
-    let earlier: Failed | undefined;
+    const causes = new Causes();
     for (let tries = 1; ; tries += 1) {
       const asked = currentToken();
       const text = isPending(asked) ? await asked : asked;
@@ -260,11 +280,15 @@ export class Requests {
       const tried = await this.#try(request, { endpoint, headers, limitMs, extraMs, read });
       if (tried.type === 'succeeded') return tried.value;
       const { failed } = tried;
+      const tookMs = performance.now() - beganMs;
+      const wasShortened = limitMs < attemptMs(request, tries);
+      const cause = causes.add({ endpoint, failed, tookMs, wasShortened });
       if (isWrite) outcome = outcomeOfAll(failed, outcome);
+      if (outcome === 'unknown') forgottenMs = Math.min(forgottenMs, beganMs + RETRIED_MS);
       throwIfEnded(endings, outcome);
       const hasArrived = !failed.isSilent || failed.outcome !== 'not_applied';
-      if (hasArrived) untilMs = Math.min(latestMs, untilMs + performance.now() - beganMs);
-      const hasWaited = (request.waitMs ?? 0) > 0 && performance.now() - beganMs > REFUSAL_MS;
+      if (hasArrived) untilMs = Math.min(latestMs, untilMs + tookMs);
+      const hasWaited = (request.waitMs ?? 0) > 0 && tookMs > REFUSAL_MS;
       if (hasWaited && failed.status === 401) {
         this.#graceEndsMs = undefined;
         if (request.outlivesToken === true) throw new TokenEnded();
@@ -281,19 +305,17 @@ export class Requests {
       const waitMs = wasEverywhere || failed.status === 429 ? pauseAfter(failed, tries) : 0;
       const mayRetry = isRetryable || failed.outcome === 'not_applied';
       const isHopeless = wasEverywhere && HOPELESS.has(failed.code);
-      if (!mayRetry || isHopeless || performance.now() + waitMs >= untilMs) {
+      if (!mayRetry || isHopeless) throw errorOf({ ...cause, outcome });
+      if (performance.now() + waitMs < untilMs) {
+        if (waitMs === 0) continue;
+        await pause(waitMs, ...endings);
+        if (performance.now() + MIN_RETRY_MS <= untilMs) continue;
+      } else if (failed.status === 429 && request.followsToken === true) {
         // A mirror reopens its stream right after a failure, which would defeat `Retry-After`.
-        if (failed.status === 429 && request.followsToken === true) {
-          await pause(Math.max(0, untilMs - performance.now()), ...endings);
-          throwIfEnded(endings, outcome);
-        }
-        // An attempt that had only a moment left says nothing about the cause.
-        const wasCutShort = failed.code === 'no_answer' && limitMs < FIRST_PAUSE_MS;
-        const cause = wasCutShort && earlier?.outcome === outcome ? earlier : failed;
-        throw errorOf({ ...cause, outcome });
+        await pause(Math.max(0, untilMs - performance.now()), ...endings);
       }
-      earlier = failed;
-      if (waitMs > 0) await pause(waitMs, ...endings);
+      throwIfEnded(endings, outcome);
+      throw errorOf({ ...(causes.response ?? cause), outcome });
     }
   }
 
@@ -321,6 +343,7 @@ export class Requests {
       const options = { method, headers, body: bodyOf(body), signal: cutoff.signal } as const;
       const fetched = this.#options.transport(url, options);
       const response = await cutoff.race(fetched);
+      this.#endpoints.noteAnswer(endpoint, sent.sentAtMs);
       this.#endpoints.follow(response.headers.get('synod-leader'));
       // Replicas never redirect, so a redirect counts as a failure.
       if (response.status < 300 || response.status === 304 || response.status === expectedStatus) {
@@ -336,7 +359,9 @@ export class Requests {
         attempt.limitMs + longerMs(),
         canMove(request) ? performance.now() - sent.sentAtMs : Infinity,
       );
-      return { type: 'failed', failed: failureOf(error, { cutoff, endpoint, limitMs }) };
+      const wasOvertaken = this.#endpoints.hasAnsweredSince(endpoint, sent.sentAtMs);
+      const failed = failureOf(error, { cutoff, endpoint, limitMs, wasOvertaken });
+      return { type: 'failed', failed };
     }
   }
 }
@@ -392,10 +417,10 @@ function isPending(token: unknown): token is PromiseLike<unknown> {
 /** Awaits the token with a timeout, so a hung callback cannot delay reporting a lost lease. */
 async function inTime(
   token: PromiseLike<unknown>,
-  { endings, outcome, untilMs }: { endings: Endings; outcome: Outcome; untilMs: number },
+  { endings, outcome, limitMs }: { endings: Endings; outcome: Outcome; limitMs: number },
 ): Promise<unknown> {
   const cutoff = new Cutoff(...endings);
-  cutoff.limit(Math.max(0, Math.min(untilMs - performance.now(), RETRIED_MS)));
+  cutoff.limit(Math.max(0, limitMs));
   try {
     return await cutoff.race(Promise.resolve(token));
   } catch (error) {

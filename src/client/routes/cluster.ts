@@ -184,6 +184,8 @@ export interface ChangeReport {
   readonly epoch: number;
   readonly before: QuorumReport;
   readonly after: QuorumReport;
+  /** In a dry run: what follows `after`, once the joining members have caught up and vote. */
+  readonly eventually?: QuorumReport;
   readonly warnings: readonly string[];
   readonly warningCodes?: readonly Notice[];
 }
@@ -401,9 +403,9 @@ function report(request: Request, options?: ChangeOptions, body?: object) {
   return returning<ChangeReport>('after', planned(request, options, body));
 }
 
-/** A dry run changes nothing, so it is retried like a read. */
+/** A dry run changes nothing, so it is retried like a read, and its outcome is never unknown. */
 function planned(request: Request, { dryRun }: ChangeOptions = {}, body?: object): Request {
   const isRetryable = String(dryRun) === 'true';
-  const retries = { isRetryable, isPatient: !isRetryable };
+  const retries = { isRetryable, isRead: isRetryable, isPatient: !isRetryable };
   return { ...request, ...retries, query: { dryRun }, ...(body && jsonBody(body)) };
 }
