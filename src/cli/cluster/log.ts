@@ -1,5 +1,5 @@
 /** `synod log`: what the replicas agreed on, slot by slot. */
-import type { LogEntry } from '../../client/routes/maintenance.ts';
+import type { LogCommand, LogEntry } from '../../client/routes/maintenance.ts';
 import { commandText } from '../../client/command-text.ts';
 import type { Call } from '../command-tree.ts';
 import { UsageError } from '../../process/exit-status.ts';
@@ -52,5 +52,19 @@ function rowOf({ acceptedBy, ballot, command, slot, state }: LogEntry): readonly
 
 function commandsText({ commands, type }: LogEntry['command']): string {
   if (type === 'stop') return '(new members)';
-  return commands.length === 0 ? '(nothing)' : commands.map(commandText).join('; ');
+  return commands.length === 0 ? '(nothing)' : commands.map(withResult).join('; ');
+}
+
+const RESULTS = {
+  done: '',
+  elseDone: ' [else ran]',
+  elseUnchanged: ' [else ran, and changed nothing]',
+  unchanged: ' [changed nothing]',
+  replayed: ' [a retry, not executed again]',
+  void: ' [skipped: from a former leader]',
+} as const;
+
+function withResult(command: LogCommand): string {
+  const { code, result = 'done' } = command;
+  return commandText(command) + (result === 'refused' ? ` [refused: ${code}]` : RESULTS[result]);
 }

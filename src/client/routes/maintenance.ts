@@ -1,5 +1,6 @@
 /** `client.maintenance`: the health, metrics, log, events and backups of one replica. */
 import { argument, fields, kind, NUMBER, options, TEXT, WHOLE } from '../arguments.ts';
+import type { Authorship } from '../authorship.ts';
 import { serverEventsIn } from '../event-stream.ts';
 import { wholeMs } from '../item.ts';
 import { isObject, type JsonObject } from '../json.ts';
@@ -43,6 +44,21 @@ export interface LogLevel {
   readonly level: string;
 }
 
+/** A client's command, with `op` and its arguments. */
+export interface LogCommand extends JsonObject, Authorship {
+  /** Absent until it is applied, and if the replica has restarted since or has forgotten it. */
+  readonly result?:
+    | 'done'
+    | 'elseDone'
+    | 'elseUnchanged'
+    | 'unchanged'
+    | 'replayed'
+    | 'void'
+    | 'refused';
+  /** The error code of a refused command. */
+  readonly code?: string;
+}
+
 export interface LogEntry {
   readonly slot: number;
   readonly epoch: number;
@@ -52,8 +68,7 @@ export interface LogEntry {
     readonly type: 'batch' | 'noop' | 'stop';
     /** When the command was proposed, in cluster time. */
     readonly timeMs: number;
-    /** The client commands, each with `op` and its arguments. */
-    readonly commands: readonly JsonObject[];
+    readonly commands: readonly LogCommand[];
   };
   /** The replicas that are known to have accepted the entry. */
   readonly acceptedBy: readonly number[];

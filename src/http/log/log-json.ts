@@ -32,6 +32,7 @@ import { jsonValueFields, valueTexts } from '../keys/item-json.ts';
 import { jsonQuotaFields } from '../quotas/quota-json.ts';
 import { type Texts, withCommas } from '../response/json-pieces.ts';
 import { mayDo } from '../../kv/access/access-check.ts';
+import { originFields, resultFields } from './command-origin.ts';
 
 /** Serializes a put's TTL or lease as a JSON field. Returns an empty string if it has neither. */
 function jsonLifetime(lifetime: RequestedLifetime | undefined): string {
@@ -113,12 +114,15 @@ function jsonCommand(entry: LogEntry, { compactedMs, rules }: LogView): Texts {
       // A batch that a later leader inherited may bear a time that is ahead of its successors'.
       const isInherited = ballot !== undefined && !isSame(ballot, entry.ballot);
       const hasValues = compactedMs === undefined || (command.timeMs > compactedMs && !isInherited);
-      const commands = withCommas(decodeBatch(command.bytes), (bytes) => {
-        const { by, id, idempotency, operation } = decodeCommand(bytes);
+      const commands = withCommas([...decodeBatch(command.bytes).entries()], ([at, bytes]) => {
+        const decoded = decodeCommand(bytes);
+        const { by, id, idempotency, operation } = decoded;
         const isHidden = rules !== undefined && !maySee(rules, operation);
         if (isHidden) return `{"id":"${id}","op":"hidden"}`;
+        const origin = originFields(decoded, rules, hasValues);
+        const facts = JSON.stringify({ id, ...origin, ...resultFields(entry.results?.(at)) });
         return [
-          `{"id":"${id}",`,
+          `${facts.slice(0, -1)},`,
           jsonOperationFields(operation, hasValues),
           `${jsonIdempotency(idempotency, by, rules)}}`,
         ];

@@ -1,7 +1,7 @@
 /** Response schemas for `/v1/log`. */
 import { z } from 'zod';
 import { quorums } from '../cluster/schemas.ts';
-import { KEY_SHAPE } from '../keys/schemas.ts';
+import { authorSchema, KEY_SHAPE } from '../keys/schemas.ts';
 import { ballot, COMPONENTS, epoch, replicaId, slot } from '../openapi/building-blocks.ts';
 
 const membership = z.object({
@@ -28,7 +28,21 @@ const membership = z.object({
 });
 
 const logged = z
-  .looseObject({ ...KEY_SHAPE, id: z.string(), op: z.string() })
+  .looseObject({
+    ...KEY_SHAPE,
+    id: z.string(),
+    op: z.string(),
+    author: authorSchema.optional(),
+    note: z.string().optional().describe('shown as long as the history reaches back to it'),
+    process: z.string().optional().describe('the process that has asked for a lock'),
+    result: z
+      .enum(['done', 'elseDone', 'elseUnchanged', 'unchanged', 'replayed', 'void', 'refused'])
+      .optional()
+      .describe(
+        'What became of it. `elseDone` and `elseUnchanged`: the guards did not hold, and `else` did or did not change keys. `unchanged`: it only read, or found nothing to delete. `replayed`: a retry, which got the stored response. `void`: its batch came from a former leader. Absent until it is applied, and if this replica has restarted since or has forgotten it.',
+      ),
+    code: z.string().optional().describe('the error code of a command that was `refused`'),
+  })
   .describe(
     'one command of a client: `op` and its arguments. Once the history no longer reaches back to it, `valueCompacted` stands for each value',
   );

@@ -152,7 +152,7 @@ export function replyOf(outcome: WriteOutcome): WriteReply {
   }
 }
 
-function replyOfAnswer(answer: CommandAnswer): WriteReply {
+export function replyOfAnswer(answer: CommandAnswer): WriteReply {
   const { revision } = answer;
   switch (answer.type) {
     case 'replayed': {

@@ -15,7 +15,8 @@ export const TEXT = texts(
     ]),
     noop: 'no-op',
     stop: 'new members or quorums: the log continues in the next epoch',
-    more: (count: number) => ` and ${count} more`,
+    more: (count: number, refused: number) =>
+      `and ${count} more${refused === 0 ? '' : `, ${refused} of them refused`}`,
   },
   {
     slot: '槽位',
@@ -30,6 +31,7 @@ export const TEXT = texts(
     ]),
     noop: '空操作（no-op），用于填补日志中的空缺',
     stop: '集群配置变更，后续日志进入下一纪元',
-    more: (count: number) => `，另有 ${count} 条`,
+    more: (count: number, refused: number) =>
+      `另有 ${count} 条${refused === 0 ? '' : `，其中 ${refused} 条被拒绝`}`,
   },
 );

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { positionIn } from '../app/count-input.ts';
 import { texts } from '../app/language.ts';
 import { linkTo, route } from '../app/route.ts';
-import { may } from '../kit/access.ts';
+import { may, tokenChanges } from '../kit/access.ts';
 import { READ_CLUSTER, Screen } from '../kit/screen.tsx';
 import { FollowerNote } from './follower-note.tsx';
 import { LogList } from './log-list.tsx';
@@ -41,7 +41,7 @@ export function Log(): JSX.Element {
         <button type="submit">{text.go}</button>
       </form>
       <FollowerNote />
-      <LogList to={to !== null && isWhole(to) ? Number(to) : undefined} />
+      <LogList key={tokenChanges.value} to={to !== null && isWhole(to) ? Number(to) : undefined} />
     </Screen>
   );
 }

@@ -5,10 +5,12 @@ import { commandText } from '../../client/command-text.ts';
 import type { Trace } from '../../client/routes/call.ts';
 import { texts } from '../app/language.ts';
 import { linkTo, route } from '../app/route.ts';
+import { tokenChanges } from '../kit/access.ts';
 import { client } from '../kit/connection.ts';
 import { Failure } from '../kit/failure.tsx';
 import { live } from '../kit/live.ts';
 import { READ_CLUSTER, Screen } from '../kit/screen.tsx';
+import { CommandOrigin, ForgottenNote, ResultBadge } from './command-facts.tsx';
 import { FollowerNote } from './follower-note.tsx';
 import type { LogSlot } from './log-slot.ts';
 import { TEXT as SHARED } from './log-texts.ts';
@@ -66,7 +68,7 @@ const SHOWN_COMMANDS = 100;
 export function SlotPage({ slot }: { readonly slot: number }): JSX.Element {
   return (
     <Screen title={TEXT.value.title(slot)} needs={[READ_CLUSTER]}>
-      <Slot slot={slot} />
+      <Slot key={tokenChanges.value} slot={slot} />
     </Screen>
   );
 }
@@ -153,6 +155,7 @@ function Commands({ found }: { readonly found: LogSlot }): JSX.Element {
   const { commands, type } = found.command;
   const text = TEXT.value;
   const hidden = commands.length - SHOWN_COMMANDS;
+  const isApplied = found.state === 'applied';
   return (
     <section aria-labelledby="log-content">
       <h2 id="log-content">{text.content}</h2>
@@ -162,16 +165,19 @@ function Commands({ found }: { readonly found: LogSlot }): JSX.Element {
           <li key={at}>
             <details>
               <summary>
-                {commandText(command)} <span class="hidden-text">{text.whole}</span>
+                {commandText(command)} <ResultBadge command={command} isApplied={isApplied} />{' '}
+                <span class="hidden-text">{text.whole}</span>
               </summary>
               <Meaning op={String(command['op'])} />
               <pre tabIndex={0}>
                 <code>{JSON.stringify(command, undefined, 2)}</code>
               </pre>
             </details>
+            <CommandOrigin command={command} />
           </li>
         ))}
       </ul>
+      <ForgottenNote of={commands.map((command) => ({ command, isApplied }))} />
       {hidden > 0 && <p>{text.more(hidden)}</p>}
     </section>
   );
