@@ -32,6 +32,7 @@ function describeDryRun(
   return [
     ['now', describe(report.before)],
     ['afterwards', describe(report.after)],
+    ...(report.eventually ? [['once caught up', describe(report.eventually)] as const] : []),
     ...(effect === undefined ? [] : [['', effect] as const]),
     ...report.warnings.map((warning) => ['warning', warning] as const),
     ['', 'Nothing was changed.'],

@@ -14,6 +14,7 @@ import type {
   ChangeReport,
   RequestedChange,
   MembershipOutcome,
+  QuorumReport,
 } from '../../transport/membership-request.ts';
 import { whileAllowed } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';
@@ -24,6 +25,7 @@ import { parseWhole } from '../request/numbers-and-durations.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { DRY_RUN, parseQuery } from '../request/query.ts';
 import { quoteBytes } from '../request/quoting.ts';
+import { eventualQuorums } from './eventual-quorums.ts';
 import {
   addMemberSchema,
   changeReportSchema,
@@ -305,11 +307,16 @@ function withBody<Schema extends z.ZodType>(
   readJson(exchange, body.schema, (json) => sendOrder(exchange, orderOf(json), dryRun));
 }
 
+const UNANSWERED_DRY_RUN =
+  'the leader did not answer the dry run: too few replicas may be up or able to reach each other';
+
 function sendOrder(exchange: HttpExchange, order: RequestedChange, dryRun: boolean): void {
   if (!dryRun) exchange.willChange(replicasIn(order));
   whileAllowed(exchange, () => {
     exchange.context.replica.changeMembership(order, dryRun, (outcome) =>
-      respond(exchange, order, outcome),
+      dryRun && outcome.type === 'unknown'
+        ? exchange.refuse(new Problem('deadline', UNANSWERED_DRY_RUN))
+        : respond(exchange, order, outcome),
     );
   });
 }
@@ -323,8 +330,12 @@ function replicasIn(order: RequestedChange): readonly string[] {
 function respond(exchange: HttpExchange, order: RequestedChange, outcome: MembershipOutcome): void {
   const { revision } = exchange.context.replica;
   switch (outcome.type) {
-    case 'planned':
-      return exchange.respondJson(200, revision, jsonReport(order, outcome.report, true));
+    case 'planned': {
+      const { report } = outcome;
+      const eventually = eventualQuorums(exchange.context.replica.membership(), order, report);
+      const json = jsonReport(order, { ...report, eventually }, true);
+      return exchange.respondJson(200, revision, json);
+    }
     case 'changed': {
       const isUnfinished = order.type === 'add' || order.type === 'replace';
       return exchange.respondJson(
@@ -346,7 +357,7 @@ function respond(exchange: HttpExchange, order: RequestedChange, outcome: Member
 
 function jsonReport(
   order: RequestedChange,
-  { after, before, epoch, ...rest }: ChangeReport,
+  { after, before, epoch, ...rest }: ChangeReport & { eventually?: QuorumReport | undefined },
   dryRun: boolean,
 ): string {
   const level = order.type === 'level' ? { level: order.level } : {};
@@ -356,6 +367,7 @@ function jsonReport(
     ...level,
     before,
     after,
+    eventually: rest.eventually,
     ...warningFields(rest.warningCodes),
   });
 }

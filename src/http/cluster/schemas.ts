@@ -148,6 +148,9 @@ export const changeReportSchema = z
     epoch: epoch.describe('the epoch after the change'),
     before: QuorumReport,
     after: QuorumReport,
+    eventually: QuorumReport.optional().describe(
+      'in a dry run: what follows `after`, once the joining members have caught up and vote',
+    ),
     warnings: z.array(z.string()),
     warningCodes: WARNING_CODES,
   })

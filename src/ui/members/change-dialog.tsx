@@ -36,6 +36,7 @@ const TEXT = texts(
     example: (url: string) => `For example ${url}`,
     whole: 'Enter a whole number above 0. A comma only groups thousands.',
     wholeOrZero: 'Enter a whole number, 0 or above. A comma only groups thousands.',
+    outdated: 'The members have changed since the check. Check the change again.',
     own: 'This replica serves this web UI. Afterwards, open the web UI at another one.',
   },
   {
@@ -51,11 +52,19 @@ const TEXT = texts(
     example: (url: string) => `例如 ${url}`,
     whole: '请输入正整数。逗号只能用作千位分隔符。',
     wholeOrZero: '请输入非负整数。逗号只能用作千位分隔符。',
+    outdated: '预检之后集群成员发生了变化，请重新预检。',
     own: '当前页面连接的正是该副本。操作完成后，请改用其他副本的 Web UI。',
   },
 );
 
 const EXAMPLES = { peerUrl: 'http://10.0.0.4:7601', clientUrl: 'http://10.0.0.4:7600' };
+
+interface Checked {
+  readonly of: Entered;
+  /** The epoch whose members were checked. */
+  readonly epoch: number;
+  readonly report: ChangeReport;
+}
 
 interface ChangeDialogProps {
   readonly change: Change;
@@ -69,18 +78,21 @@ export function ChangeDialog({ change, onClose, onDone, status }: ChangeDialogPr
   const { effect, title } = CHANGE_TEXT.value[type](replica);
   const action = useAction();
   const entered = useSignal(suggestionFor(change, status));
-  const checked = useSignal<{ readonly of: Entered; readonly report: ChangeReport } | undefined>(
-    undefined,
-  );
-  // A dry run is valid only for the exact input that it checked.
-  const report = checked.value?.of === entered.value ? checked.value.report : undefined;
+  const checked = useSignal<Checked | undefined>(undefined);
+  // A dry run is valid only for the exact input and the members that it checked.
+  const last = checked.value?.of === entered.value ? checked.value : undefined;
+  const isOutdated = last !== undefined && status.epoch > last.epoch && !action.isBusy;
+  const report = isOutdated ? undefined : last?.report;
   const request = requestOf(change, entered.value, false);
   const dryRun = requestOf(change, entered.value, true);
 
   async function check(sent: ChangeCall): Promise<void> {
     const of = entered.peek();
     const result = await send(sent);
-    if ('after' in result) checked.value = { of, report: result };
+    if (!('after' in result)) return;
+    // The report names the epoch after the change, which a transfer of leadership does not end.
+    const epoch = Math.max(status.epoch, result.epoch - ('to' in result ? 0 : 1));
+    checked.value = { of, epoch, report: result };
   }
 
   async function confirm(sent: ChangeCall): Promise<void> {
@@ -105,7 +117,10 @@ export function ChangeDialog({ change, onClose, onDone, status }: ChangeDialogPr
         <p>{effect}</p>
         {isLeaving && replica === status.replica && <p class="notice warn">{TEXT.value.own}</p>}
         <Fields change={change} entered={entered} />
-        <div aria-live="polite">{report !== undefined && <DryRunReport report={report} />}</div>
+        <div aria-live="polite">
+          {report !== undefined && <DryRunReport report={report} />}
+          {isOutdated && <p class="notice warn">{TEXT.value.outdated}</p>}
+        </div>
       </ChangeForm>
     </Dialog>
   );

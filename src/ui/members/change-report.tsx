@@ -1,8 +1,10 @@
 /** The response to a dry run: the voters and quorums before and after a change. */
 import type { JSX } from 'preact';
+import type { Unready } from '../../client/member-readiness.ts';
 import type { ChangeReport, QuorumReport } from '../../client/routes/cluster.ts';
 import { texts } from '../app/language.ts';
 import { noticeSentence } from '../kit/explain.ts';
+import { unready } from '../kit/live.ts';
 
 const TEXT = texts(
   {
@@ -12,10 +14,13 @@ const TEXT = texts(
     after: 'After',
     voters: 'Voters',
     reachable: 'Voters that answer',
+    unready: 'Of these, not ready',
     nonVoting: 'Without a vote',
     phase1: 'Votes for an election',
     phase2: 'Votes for a write',
     spare: 'May still fail',
+    meanwhile: ({ phase1, phase2, spare, voters }: Column) =>
+      `A new replica votes only once it has caught up. Until then, the voters are ${voters}: an election needs ${phase1}, a write needs ${phase2}, and ${spare || 'none'} may fail.`,
   },
   {
     caption: '以下为预检结果，变更尚未执行。',
@@ -24,19 +29,30 @@ const TEXT = texts(
     after: '变更后',
     voters: '投票成员',
     reachable: '在线的投票成员',
+    unready: '其中未就绪的成员',
     nonVoting: '无投票权成员',
     phase1: '选举所需票数',
     phase2: '写入所需票数',
     spare: '可容忍的故障副本数',
+    meanwhile: ({ phase1, phase2, spare, voters }: Column) =>
+      `新副本完成数据同步后才参与投票。在此之前，投票成员为 ${voters}：选举需要 ${phase1} 票，写入需要 ${phase2} 票，${spare === 0 ? '无法容忍任何副本故障' : `可容忍 ${spare} 个副本故障`}。`,
   },
 );
 
-const ROWS = ['voters', 'reachable', 'nonVoting', 'phase1', 'phase2', 'spare'] as const;
+const ROWS = ['voters', 'reachable', 'unready', 'nonVoting', 'phase1', 'phase2', 'spare'] as const;
+const NONE = '–';
+
+type Column = Readonly<Record<(typeof ROWS)[number], string | number>>;
 
 export function DryRunReport({ report }: { readonly report: ChangeReport }): JSX.Element {
   const text = TEXT.value;
-  const before = columnOf(report.before);
-  const after = columnOf(report.after);
+  const before = columnOf(report.before, unready.value);
+  const next = columnOf(report.after, unready.value);
+  // A replica that is still joining will be ready by the time that it votes.
+  const lasting = [...unready.value].filter(([id]) => report.after.voters.includes(id));
+  const after = report.eventually ? columnOf(report.eventually, new Map(lasting)) : next;
+  const areAllReady = before.unready === NONE && after.unready === NONE;
+  const rows = ROWS.filter((row) => row !== 'unready' || !areAllReady);
   return (
     <>
       <table class="members-report">
@@ -51,7 +67,7 @@ export function DryRunReport({ report }: { readonly report: ChangeReport }): JSX
           </tr>
         </thead>
         <tbody>
-          {ROWS.map((row) => (
+          {rows.map((row) => (
             <tr key={row}>
               <th scope="row">{text[row]}</th>
               <td>{before[row]}</td>
@@ -60,6 +76,7 @@ export function DryRunReport({ report }: { readonly report: ChangeReport }): JSX
           ))}
         </tbody>
       </table>
+      {report.eventually && <p>{text.meanwhile(next)}</p>}
       {report.warningCodes?.map((warning) => (
         <p key={warning.text} class="notice warn">
           {noticeSentence(warning)}
@@ -69,17 +86,19 @@ export function DryRunReport({ report }: { readonly report: ChangeReport }): JSX
   );
 }
 
-function columnOf(report: QuorumReport): Readonly<Record<(typeof ROWS)[number], string | number>> {
+function columnOf(report: QuorumReport, reasons: Unready): Column {
   const { nonVoting, quorums, reachable, tolerates, voters } = report;
+  const notReady = reachable.filter((id) => reasons.has(id));
   return {
     voters: idsText(voters),
     reachable: idsText(reachable),
+    unready: idsText(notReady),
     nonVoting: idsText(nonVoting),
     ...quorums,
-    spare: Math.max(0, tolerates - (voters.length - reachable.length)),
+    spare: Math.max(0, tolerates - (voters.length - reachable.length) - notReady.length),
   };
 }
 
 function idsText(ids: readonly number[]): string {
-  return ids.join(', ') || '–';
+  return ids.join(', ') || NONE;
 }
