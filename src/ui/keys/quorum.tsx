@@ -11,6 +11,7 @@ import { texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
 import { may } from '../kit/access.ts';
 import { client } from '../kit/connection.ts';
+import { isRemoved } from '../kit/live.ts';
 import { OtherReplicas } from '../kit/lost-replica.tsx';
 import { READ_CLUSTER } from '../kit/screen.tsx';
 import { whileVisible } from '../kit/visibility.ts';
@@ -60,7 +61,7 @@ export function readOptions(ending?: AbortSignal): ReadOptions {
 }
 
 export function NoQuorum(): JSX.Element | null {
-  if (!isCutOff.value) return null;
+  if (!isCutOff.value || (may(READ_CLUSTER) && isRemoved.value)) return null;
   return (
     <Notice tone="warn">
       <p class="keys-no-quorum">

@@ -25,6 +25,7 @@ export interface Rights {
 export type Rejection = 'unknown' | 'expired';
 
 const ASK_MS = 3_000;
+const AGAIN_MS = 1_000;
 const NO_RIGHTS: Rights = { isOn: true, name: undefined, rules: [] };
 
 /** Why the user is asked for a token; `undefined` while the dialog is closed. */
@@ -124,7 +125,8 @@ export async function loadRights(): Promise<void> {
     isExpired.value = granted === 'expired';
     rights.value = typeof granted === 'string' ? NO_RIGHTS : granted;
   } catch {
-    // The replica did not respond, so keep the last known permissions.
+    // The replica did not respond, so keep the last known permissions, if there are any.
+    if (rights.peek() === undefined) setTimeout(() => void loadRights(), AGAIN_MS);
   }
 }
 

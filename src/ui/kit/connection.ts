@@ -30,7 +30,11 @@ const STATUS_MS = 1_000;
 
 const ABSENT = new Set(['key_not_found', 'lock_free', 'lease_expired']);
 
-export const client: Client = connect(REPLICA_URL, { fetch: fetchWithToken, token: currentToken });
+export const client: Client = connect(REPLICA_URL, {
+  fetch: fetchWithToken,
+  token: currentToken,
+  tokenTimeoutMs: Infinity,
+});
 
 effect(() => {
   if (question.value === undefined) return;

@@ -5,6 +5,7 @@
  */
 import { computed, signal } from '@preact/signals';
 import { type Unready, unreadyMembers } from '../../client/member-readiness.ts';
+import { hasCode } from '../../notices/notice.ts';
 import { client } from './connection.ts';
 import { NOTHING_SEEN, type Observations, observe } from './observations.ts';
 import { reports } from './reports.ts';
@@ -29,6 +30,11 @@ export const unready = computed((): Unready => {
   const told = reports.value.value?.replicas ?? [];
   return status === undefined ? new Map() : unreadyMembers(status, told);
 });
+
+/** Whether this replica was removed. It then hears no member, and knows nothing of their health. */
+export const isRemoved = computed((): boolean =>
+  hasCode(live.value.status?.reasonCodes, 'removed'),
+);
 
 let timer: ReturnType<typeof setTimeout> | undefined;
 let isWatched = false;

@@ -1,10 +1,10 @@
-/** The alert shown when the replica serving the web UI is unreachable. Links to the others. */
+/** The alerts for when the replica that serves the web UI is lost or removed, with links to the others. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import { durationText, nowMs } from './clock.ts';
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { healthOf } from './health.ts';
-import { live } from './live.ts';
+import { isRemoved, live } from './live.ts';
 import { webUiAt } from './replica-url.ts';
 
 const TEXT = texts(
@@ -17,6 +17,10 @@ const TEXT = texts(
       `If it is down, ${count === 0 ? 'no other' : `${count} more`} may fail.`,
     tooFew: 'If it is down, too few replicas are left for a quorum.',
     age: (age: string) => `What you see is ${age} old.`,
+    removed: (id: number | undefined) =>
+      `Replica ${id}, which serves this web UI, was removed from the cluster.`,
+    retired:
+      'It no longer hears from the members, so it cannot tell how they are. Stop its process once one of them leads.',
     others: 'See the present state at another replica:',
     unheard: ' (not heard from here: it may be down)',
   },
@@ -27,6 +31,9 @@ const TEXT = texts(
       `若该副本已宕机，集群${count === 0 ? '将无法容忍更多副本故障' : `还可容忍 ${count} 个副本故障`}。`,
     tooFew: '若该副本已宕机，剩余副本将无法构成多数派。',
     age: (age: string) => `页面数据更新于 ${age}前。`,
+    removed: (id: number | undefined) => `当前连接的副本 ${id} 已被移出集群。`,
+    retired:
+      '它不再与集群成员通信，因此无法得知集群的状态。确认其余副本已选出领导者后，即可停止其进程。',
     others: '可通过其他副本查看最新状态：',
     unheard: '（当前副本联系不上它，可能已宕机）',
   },
@@ -53,6 +60,18 @@ export function LostReplica({
   );
 }
 
+export function RemovedReplica(): JSX.Element {
+  const text = TEXT.value;
+  return (
+    <div class="notice warn cluster-lost" role="alert">
+      <p>
+        <strong>{text.removed(live.value.status?.replica)}</strong> {text.retired}
+      </p>
+      <OtherReplicas />
+    </div>
+  );
+}
+
 /** Links to the current page at each other replica. */
 export function OtherReplicas(): JSX.Element | null {
   const { status } = live.value;
@@ -65,7 +84,7 @@ export function OtherReplicas(): JSX.Element | null {
         {others.map(({ clientUrl, id, reachable }) => (
           <li key={id}>
             <a href={`${webUiAt(clientUrl)}${location.hash}`}>{clientUrl}</a>
-            {!reachable && TEXT.value.unheard}
+            {!reachable && !isRemoved.value && TEXT.value.unheard}
           </li>
         ))}
       </ul>

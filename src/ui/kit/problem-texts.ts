@@ -40,6 +40,7 @@ export const ADVICE: ReadonlyMap<string, Advice> = new Map<string, Advice>([
       '未做任何更改。请等待选举结束，或恢复足够的副本以形成多数派。',
     ],
   ],
+  ['removed', ['Nothing was changed.', '未做任何更改。请改用其他副本的 Web UI。']],
   [
     'disk_full',
     [

@@ -10,8 +10,8 @@ import { askForFirstToken, may, question, rights } from './access.ts';
 import { lostAtMs } from './connection.ts';
 import { healthOf } from './health.ts';
 import { HealthSentence } from './health-sentence.tsx';
-import { live, unready } from './live.ts';
-import { LostReplica } from './lost-replica.tsx';
+import { isRemoved, live, unready } from './live.ts';
+import { LostReplica, RemovedReplica } from './lost-replica.tsx';
 import { rightText, RuleList } from './rule-list.tsx';
 import type { Right } from './rules.ts';
 
@@ -53,6 +53,9 @@ export function Screen({ children, isOverview = false, needs, title }: ScreenPro
     if (hasMoved() && document.activeElement === document.body) heading.current?.focus();
   }, []);
   const { isOn = false, name } = rights.value ?? {};
+  // Other screens stay, because they may hold unsaved work.
+  const isOfCluster = needs.every(({ part }) => part === 'cluster');
+  const isObsolete = isOfCluster && may(READ_CLUSTER) && isRemoved.value;
   return (
     <div class={isOverview ? 'screen cluster' : 'screen'}>
       <div class="row screen-head">
@@ -66,13 +69,14 @@ export function Screen({ children, isOverview = false, needs, title }: ScreenPro
         )}
       </div>
       {may(READ_CLUSTER) && <Health isAlwaysShown={isOverview} />}
-      {needs.some(may) ? children : <Denied needs={needs} />}
+      {needs.some(may) ? !isObsolete && children : <Denied needs={needs} />}
     </div>
   );
 }
 
 function Health({ isAlwaysShown }: { readonly isAlwaysShown: boolean }): JSX.Element | null {
   const { failure, status } = live.value;
+  if (isRemoved.value) return <RemovedReplica />;
   if (lostAtMs.value !== undefined) return <LostReplica status={status} />;
   if (failure !== undefined || status === undefined || status.members.length === 0) return null;
   const health = healthOf(status, status.quorums, unready.value);

@@ -4,12 +4,13 @@ import type { CallerLoad, LoadCounts } from '../../client/routes/cluster.ts';
 import { texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
 import { linkTo, route } from '../app/route.ts';
-import { rights } from '../kit/access.ts';
+import { may, rights } from '../kit/access.ts';
 import { client } from '../kit/connection.ts';
 import { countText } from '../kit/figures.tsx';
+import { isRemoved } from '../kit/live.ts';
 import { useReading } from '../kit/reading.ts';
 import { ReadingState } from '../kit/reading-state.tsx';
-import { READ_ACCESS, Screen } from '../kit/screen.tsx';
+import { READ_ACCESS, READ_CLUSTER, Screen } from '../kit/screen.tsx';
 import { sizeText } from '../../runtime/size-text.ts';
 
 const TEXT = texts(
@@ -92,6 +93,8 @@ export function Load(): JSX.Element {
 function Callers({ period, sort }: Choice): JSX.Element {
   const text = TEXT.value;
   const load = useReading('load', (signal) => client.cluster.load({ signal }), EVERY_MS);
+  // The members do not answer a removed replica, and the screen says why.
+  const missing = may(READ_CLUSTER) && isRemoved.value ? [] : load.value?.missing;
   return (
     <>
       {rights.value?.isOn === false && <Notice tone="info">{text.off}</Notice>}
@@ -108,7 +111,7 @@ function Callers({ period, sort }: Choice): JSX.Element {
       </nav>
       <p>{text.about[period]}</p>
       <ReadingState of={load} />
-      {load.value?.missing.map(({ id }) => (
+      {missing?.map(({ id }) => (
         <Notice key={id} tone="warn">
           {text.noAnswer(id)}
         </Notice>

@@ -8,6 +8,7 @@ import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { Command } from '../kit/command.tsx';
 import { noticeSentence } from '../kit/explain.ts';
 import { unready } from '../kit/live.ts';
+import { OtherReplicas } from '../kit/lost-replica.tsx';
 import { type Problem, problemsOf } from './problems.ts';
 import { inChinese } from '../kit/notice-text.ts';
 
@@ -17,6 +18,8 @@ const TEXT = texts(
     end: '.',
     silent: (id: number, host: string) =>
       `Replica ${id} does not answer. Start it again on ${host}, for example:`,
+    alone:
+      'This replica hears no other. Either they are down, or it is cut off from them and they work on without it. Find out which before you restart any.',
     gone: 'If its disk or its machine is gone for good, ',
     replace: (id: number) => `replace replica ${id}`,
     suspect: (id: number) =>
@@ -37,6 +40,8 @@ const TEXT = texts(
     title: '待处理问题',
     end: '。',
     silent: (id: number, host: string) => `副本 ${id} 无响应。请登录 ${host} 重启该副本，例如：`,
+    alone:
+      '当前副本联系不上任何其他副本：可能是它们已宕机，也可能是当前副本被隔离，而集群仍在正常工作。重启任何副本之前，请先确认是哪种情况。',
     gone: '如果磁盘或主机已无法恢复，请',
     replace: (id: number) => `替换副本 ${id}`,
     suspect: (id: number) =>
@@ -63,7 +68,7 @@ export function ProblemList({ status }: { readonly status: ClusterStatus }): JSX
       <ul class="cluster-problems">
         {problems.map((problem) => (
           <li class="notice warn" key={JSON.stringify(problem)}>
-            <OneProblem problem={problem} />
+            <OneProblem problem={problem} hasLeader={status.leader !== null} />
           </li>
         ))}
       </ul>
@@ -71,22 +76,37 @@ export function ProblemList({ status }: { readonly status: ClusterStatus }): JSX
   );
 }
 
-function OneProblem({ problem }: { readonly problem: Problem }): JSX.Element {
+interface ProblemProps {
+  readonly problem: Problem;
+  /** Only a leader can replace a member. */
+  readonly hasLeader: boolean;
+}
+
+function OneProblem({ hasLeader, problem }: ProblemProps): JSX.Element {
   const text = TEXT.value;
   switch (problem.type) {
+    case 'alone':
+      return (
+        <>
+          <p>{text.alone}</p>
+          <OtherReplicas />
+        </>
+      );
     case 'silent': {
       const { host, replica } = problem;
       return (
         <>
           <p>{text.silent(replica, host)}</p>
           <Command text="sudo systemctl restart synod" />
-          <p>
-            {text.gone}
-            <a href={linkTo(['members'], { do: 'replace', replica: `${replica}` })}>
-              {text.replace(replica)}
-            </a>
-            {text.end}
-          </p>
+          {hasLeader && (
+            <p>
+              {text.gone}
+              <a href={linkTo(['members'], { do: 'replace', replica: `${replica}` })}>
+                {text.replace(replica)}
+              </a>
+              {text.end}
+            </p>
+          )}
         </>
       );
     }

@@ -4,6 +4,8 @@ import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import { hasCode, type Notice } from '../../notices/notice.ts';
 
 export type Problem =
+  /** This replica hears no other, so it may be the one that is cut off. */
+  | { readonly type: 'alone' }
   | { readonly type: 'silent'; readonly replica: number; readonly host: string }
   | { readonly type: 'suspect' | 'low' | 'full'; readonly replica: number }
   | { readonly type: 'notReady'; readonly reason: Notice }
@@ -17,7 +19,10 @@ export function problemsOf(
   status: ClusterStatus,
   unready: Unready = new Map(),
 ): readonly Problem[] {
+  const others = status.members.filter(({ id }) => id !== status.replica);
+  const isAlone = others.length > 0 && others.every(({ reachable }) => !reachable);
   return [
+    ...(isAlone ? [{ type: 'alone' } as const] : []),
     ...(status.reasonCodes ?? []).map((reason) => ({ type: 'notReady', reason }) as const),
     ...status.members.flatMap(({ disk, id, reachable, peerUrl, role }): readonly Problem[] => {
       if (!reachable) return [{ type: 'silent', replica: id, host: hostOf(peerUrl) }];
