@@ -61,24 +61,13 @@ export function* currentTag(
   return user && tagOfUser(user);
 }
 
+/** The largest prime below 2^44, so that every step of `hashOf` is exact. */
+const MODULUS = 17_592_186_044_399;
+
 /**
- * The 53-bit hash cyrb53. It need not resist an attacker: whoever can choose the fields has every
- * right already.
+ * A polynomial hash, above 0 like a revision. It need not resist an attacker: whoever can choose the
+ * fields has every right already.
  */
 function hashOf(write: (sink: ByteSink) => void): number {
-  let low = 0xde_ad_be_ef;
-  let high = 0x41_c6_ce_57;
-  for (const byte of written(write)) {
-    low = Math.imul(low ^ byte, 2_654_435_761);
-    high = Math.imul(high ^ byte, 1_597_334_677);
-  }
-  low = mixed(low, high);
-  high = mixed(high, low);
-  return (high & 0x1f_ff_ff) * 2 ** 32 + (low >>> 0);
-}
-
-function mixed(own: number, other: number): number {
-  return (
-    Math.imul(own ^ (own >>> 16), 2_246_822_507) ^ Math.imul(other ^ (other >>> 13), 3_266_489_909)
-  );
+  return 1 + written(write).reduce((hash, byte) => (hash * 257 + byte) % MODULUS, 1);
 }
