@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { LABS } from '../../src/course/labs.ts';
 import { edited, HIGHEST, proposes, RIGHT } from '../scripts/lab/repairs.ts';
-import { hasBrowser, openView, sharedPage, type View, PHONE } from './support/page.ts';
+import { hasBrowser, openView, sharedPage, View, PHONE } from './support/page.ts';
 
 const page = sharedPage();
 const COURSE = 'dist/ui/learn.html';
@@ -50,6 +50,20 @@ async function resultOf(view: View, source: string): Promise<string> {
 }
 
 describe.skipIf(!hasBrowser).each(PLACES)('the labs from $from', ({ url }) => {
+  test('a second tab builds on the code of the first, and does not replace it', async () => {
+    const first = await openView(page().browser, `${url()}#/labs/3`);
+    const second = new View(await first.tab.context().newPage(), url(), 'second');
+    await second.tab.goto(first.tab.url());
+    await write(second, '// early');
+    await first.sees('// early');
+    await write(first, '// solved');
+    await second.sees('// solved');
+    await editor(second).press('ControlOrMeta+End');
+    await second.tab.keyboard.insertText(' twice');
+    await first.tab.reload();
+    expect(await editor(first).innerText()).toBe('// solved twice');
+  });
+
   const open = (lab: number) => openView(page().browser, `${url()}#/labs/${lab}`);
 
   test('each fails as given, and passes once it is repaired', async () => {
@@ -152,7 +166,7 @@ describe.skipIf(!hasBrowser)('a lab', () => {
     await view.sees("Step 5: got Map { 'A1' => { from: 'A1', ballot: 1, accepted: undefined },");
   });
 
-  test('keeps the draft over a reload, resets it, and undoes that', async () => {
+  test('keeps the draft over a reload, and asks before it resets it', async () => {
     const view = await page().open('labs/3');
     await write(view, SOLVED);
     await view.tab.reload();
@@ -160,10 +174,13 @@ describe.skipIf(!hasBrowser)('a lab', () => {
     expect(await verdict(view)).toContain('Passed');
     await write(view, '// mine');
     await view.press('Reset the code');
-    await view.sees('interface Vote');
-    await view.press('Undo the reset');
+    await view.press('Go back');
     await view.sees('// mine');
     await view.press('Reset the code');
+    await view.sees('This replaces your code');
+    await view.shoot('lab-reset');
+    await view.press('Reset the code');
+    await view.sees('interface Vote');
     await view.tab.reload();
     expect(await verdict(view)).toContain('Failed at step 12');
   });
@@ -176,6 +193,9 @@ describe.skipIf(!hasBrowser)('a lab', () => {
     await view.go('labs/1');
     await write(view, '// mine');
     await view.sees('This browser does not keep your code');
+    const asked = view.tab.waitForEvent('dialog');
+    await view.tab.evaluate('setTimeout(() => location.reload())');
+    await (await asked).dismiss();
     expect(await verdict(view)).toContain('The test did not start');
   });
 });

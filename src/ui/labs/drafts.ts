@@ -1,8 +1,9 @@
-/** Saves the user's code and pass status for each lab in browser storage. */
-import { signal } from '@preact/signals';
+/** Saves the user's code and pass status for each lab in browser storage, which all tabs share. */
+import { computed, effect, signal } from '@preact/signals';
 import type { Lab } from '../../course/labs.ts';
 import { language } from '../app/language.ts';
 import { recall, remember } from '../app/memory.ts';
+import { holdInPage } from '../app/unsaved-work.ts';
 
 /** The exercises' starter code by file name, injected by `scripts/bundle-ui.mjs`. */
 declare const LAB_EXERCISES: Readonly<Record<string, string>>;
@@ -11,10 +12,18 @@ declare const LAB_EXERCISES: Readonly<Record<string, string>>;
 const FIRST_COMMENT = /^\/\*\*.*?\*\/\s*/s;
 const CHINESE = /\p{Script=Han}/u;
 
-/** An in-memory copy of everything saved since page load, in case storage is unavailable. */
-const saved = signal<Readonly<Record<string, string>>>({});
-/** False if the latest write to browser storage failed. */
-export const isKept = signal(true);
+/** What browser storage did not take. It is replaced whenever storage may have changed. */
+const unstored = signal<Readonly<Record<string, string>>>({});
+/** False while some of the user's work exists only in this page. */
+export const isKept = computed(() => Object.keys(unstored.value).length === 0);
+
+effect(() => (isKept.value ? undefined : holdInPage()));
+
+// A tab that showed older code would overwrite the newer one with its first keystroke. A tab that
+// the browser has frozen gets no `storage` events, so it also reads again when it comes back.
+for (const event of ['storage', 'pageshow', 'focus']) {
+  addEventListener(event, () => (unstored.value = { ...unstored.peek() }));
+}
 
 /** Returns a lab's starter code, with comments in the user's language only. */
 export function startingCode({ file }: Lab): string {
@@ -49,11 +58,11 @@ export function notePassed(lab: Lab): void {
 }
 
 function read(name: string): string {
-  return saved.value[name] ?? recall(name) ?? '';
+  return unstored.value[name] ?? recall(name) ?? '';
 }
 
 function write(name: string, value: string): void {
   remember(name, value);
-  isKept.value = recall(name) === value;
-  saved.value = { ...saved.value, [name]: value };
+  const { [name]: _, ...others } = unstored.peek();
+  unstored.value = recall(name) === value ? others : { ...others, [name]: value };
 }

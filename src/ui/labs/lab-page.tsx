@@ -6,6 +6,7 @@ import type { Lab } from '../../course/labs.ts';
 import { language, texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
 import { hasMoved, linkTo } from '../app/route.ts';
+import { askToDiscard } from '../app/unsaved-work.ts';
 import { Editor, type EditorHandle } from '../editor/editor.tsx';
 import { draftOf, isKept, notePassed, saveDraft, startingCode } from './drafts.ts';
 import { TestResult } from './test-result.tsx';
@@ -18,7 +19,7 @@ const TEXT = texts(
     code: 'Your code',
     run: 'Run the test',
     reset: 'Reset the code',
-    undo: 'Undo the reset',
+    resetWarning: 'This replaces your code for this lab with the starting code, in all tabs.',
     keys: 'Ctrl+Enter or ⌘+Enter also runs it. Your code stays in this browser.',
     notKept: 'This browser does not keep your code. Copy it before you close or reload the page.',
     result: 'Result',
@@ -31,7 +32,7 @@ const TEXT = texts(
     code: '你的代码',
     run: '运行测试',
     reset: '重置代码',
-    undo: '撤销重置',
+    resetWarning: '你在本实验中写的代码将被初始代码替换，所有标签页都是如此。',
     keys: '也可以按 Ctrl+Enter 或 ⌘+Enter 运行。代码只保存在当前浏览器里。',
     notKept: '当前浏览器无法保存你的代码。关闭或刷新页面前，请先复制一份。',
     result: '测试结果',
@@ -47,7 +48,6 @@ export function LabPage({ lab }: { readonly lab: Lab }): JSX.Element {
   const draft = draftOf(lab);
   const source = draft ?? startingCode(lab);
   const test = useSignal<{ readonly draft: string | undefined; readonly state: TestState }>();
-  const discarded = useSignal<string>();
   const endTest = useRef<() => void>(undefined);
   const editor = useRef<EditorHandle>(null);
   const heading = useRef<HTMLHeadingElement>(null);
@@ -67,10 +67,13 @@ export function LabPage({ lab }: { readonly lab: Lab }): JSX.Element {
   const runAndShow = (): void =>
     run(() => requestAnimationFrame(() => result.current?.scrollIntoView({ block: 'nearest' })));
 
-  function resetOrUndo(): void {
-    if (draft === undefined && discarded.value === undefined) return;
-    saveDraft(lab, draft === undefined ? (discarded.value ?? source) : startingCode(lab));
-    discarded.value = draft;
+  function reset(): void {
+    if (draft === undefined) return;
+    askToDiscard({
+      action: words.reset,
+      warning: words.resetWarning,
+      onDiscard: () => saveDraft(lab, startingCode(lab)),
+    });
   }
 
   useLayoutEffect(() => {
@@ -112,12 +115,8 @@ export function LabPage({ lab }: { readonly lab: Lab }): JSX.Element {
           <button type="button" class="primary" onClick={runAndShow}>
             {words.run}
           </button>
-          <button
-            type="button"
-            aria-disabled={draft === undefined && discarded.value === undefined}
-            onClick={resetOrUndo}
-          >
-            {draft === undefined && discarded.value !== undefined ? words.undo : words.reset}
+          <button type="button" aria-disabled={draft === undefined} onClick={reset}>
+            {words.reset}
           </button>
         </div>
         {isKept.value ? (
