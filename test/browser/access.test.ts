@@ -572,6 +572,7 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
     await view.sees('has been removed or renewed');
     await enter(view, ADMIN);
     await view.sees('Token: admin');
+    await view.press('Watch');
     await store.put('news', 'second edition');
     await view.sees('second edition');
   });

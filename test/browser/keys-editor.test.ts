@@ -166,7 +166,7 @@ describe.skipIf(!hasBrowser)('the editor', () => {
     const view = await edit('kept');
     for (const [typed, ...buttons] of [
       ['', 'Close'],
-      ['x', 'Cancel'],
+      ['x', 'Cancel', 'Discard your changes'],
       ['x', 'Close', 'Discard the draft'],
     ]) {
       await view.fill('Value', `old${typed}`);

@@ -108,7 +108,7 @@ describe.skipIf(!hasBrowser)('a folder', () => {
     await view.sees('This deletes 2 keys');
     await store.put(below('late'), '');
     await view.press('Delete 2 keys');
-    await view.sees('Nothing was deleted: keys were added meanwhile.');
+    await view.sees('Nothing was deleted: keys were added or changed meanwhile.');
     expect((await store.kv.count({ prefix })).count).toBe(3);
     await view.press('Delete 3 keys');
     await view.sees('Deleted 3 keys');

@@ -86,6 +86,15 @@ export function linkTo(
   return `#/${path.map(encodeURIComponent).join('/')}${search === '' ? '' : `?${search}`}`;
 }
 
+/** Goes to a route as if the page had been loaded there. */
+export function restartRoute(
+  path: readonly string[],
+  query: Readonly<Record<string, string>>,
+): void {
+  moves = 0;
+  replaceRoute(path, query);
+}
+
 /** Changes the URL without adding an entry to the browser's history. */
 export function replaceRoute(
   path: readonly string[],

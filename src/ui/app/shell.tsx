@@ -1,6 +1,6 @@
 /** The page layout shared by all views. */
 import { useComputed, useSignalEffect } from '@preact/signals';
-import type { ComponentChildren, JSX } from 'preact';
+import { type ComponentChildren, Fragment, type JSX } from 'preact';
 import { useEffect, useErrorBoundary, useMemo, useRef } from 'preact/hooks';
 import { currentView, type Loading } from './current-view.ts';
 import { DiscardDialog } from './discard-dialog.tsx';
@@ -9,6 +9,7 @@ import { language, texts } from './language.ts';
 import { Navigation } from './navigation.tsx';
 import { linkTo } from './route.ts';
 import { Preferences } from './preferences.tsx';
+import { session } from './session.ts';
 import type { View } from './view.ts';
 
 const TEXT = texts(
@@ -51,7 +52,9 @@ export function Shell({ footer, views }: ShellProps): JSX.Element {
         </Navigation>
       </header>
       <main ref={main} id="main" tabIndex={-1} aria-busy={isBusy}>
-        <Content key={view.value?.name} loading={loading.value} />
+        <Fragment key={session.value}>
+          <Content key={view.value?.name} loading={loading.value} />
+        </Fragment>
       </main>
       {footer === undefined ? null : <footer class="frame-end">{footer}</footer>}
       <DiscardDialog />
@@ -67,7 +70,7 @@ function Content({ loading }: { readonly loading: Loading }): JSX.Element {
   return <loading.Component />;
 }
 
-/** Moves the focus to the new view's heading after navigation. */
+/** Moves the focus to the new view's heading after navigation, and in a new session. */
 function useFocusAfterNavigation(
   main: { readonly current: HTMLElement | null },
   shown: View | undefined,
@@ -82,7 +85,7 @@ function useFocusAfterNavigation(
       scrollTo(0, 0);
     }
     isFirst.current = false;
-  }, [main, shown]);
+  }, [main, shown, session.value]);
 }
 
 /** The logo: three replicas, two of which agree. */

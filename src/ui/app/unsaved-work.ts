@@ -8,6 +8,7 @@
  */
 import { signal } from '@preact/signals';
 import { useLayoutEffect } from 'preact/hooks';
+import { onSessionEnd } from './session.ts';
 
 export interface DiscardQuestion {
   /** Says what would be lost, in whole sentences. */
@@ -20,6 +21,8 @@ export interface DiscardQuestion {
 
 /** The question that the user has yet to answer. */
 export const discardQuestion = signal<DiscardQuestion>();
+
+onSessionEnd(() => (discardQuestion.value = undefined));
 
 interface Work {
   /** Absent if the work survives navigation within the web UI. */

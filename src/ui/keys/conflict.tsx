@@ -4,6 +4,7 @@ import type { Item } from '../../client/item.ts';
 import { texts } from '../app/language.ts';
 import { Outcome } from '../app/outcome.tsx';
 import type { Version } from './diff-rows.ts';
+import { type Lifetime, lifetimeText } from './lifetime.ts';
 import { ValueDiff } from './value-diff.tsx';
 
 const TEXT = texts(
@@ -13,23 +14,29 @@ const TEXT = texts(
     deleted: 'Nothing was saved: the key was deleted meanwhile. Save again to create it.',
     stored: (revision: number) => `In the store, revision ${revision}`,
     yours: 'Yours',
+    ttl: 'Time to live:',
+    kept: ' (stays as it is)',
   },
   {
     changed: '保存失败：该键已被他人写入。请对照下方的差异，修改后覆盖，或取消以保留现有的值。',
     deleted: '保存失败：该键已被删除。再次保存会重新创建。',
     stored: (revision: number) => `现有的值（修订号 ${revision}）`,
     yours: '你的值',
+    ttl: '存活时间：',
+    kept: '，保存后不变',
   },
 );
 
 interface ConflictProps {
   readonly stored: Item | undefined;
   readonly yours: Version | undefined;
+  readonly lifetimes: readonly [stored: Lifetime, yours: Lifetime];
 }
 
-export function Conflict({ stored, yours }: ConflictProps): JSX.Element {
+export function Conflict({ lifetimes, stored, yours }: ConflictProps): JSX.Element {
   const text = TEXT.value;
   if (stored === undefined) return <Outcome tone="warn">{text.deleted}</Outcome>;
+  const [before, after] = lifetimes.map(lifetimeText);
   return (
     <div class="keys-conflict">
       <Outcome tone="warn">{text.changed}</Outcome>
@@ -40,6 +47,10 @@ export function Conflict({ stored, yours }: ConflictProps): JSX.Element {
           labels={[text.stored(stored.revision), text.yours]}
         />
       )}
+      <p class="fine">
+        {text.ttl} {before}
+        {before === after ? text.kept : ` → ${after}`}
+      </p>
     </div>
   );
 }

@@ -1,4 +1,5 @@
 /** Deletes a key, unless it has changed since the user saw it. */
+import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import type { Item } from '../../client/item.ts';
 import type { Key } from '../../client/names.ts';
@@ -7,6 +8,7 @@ import { texts } from '../app/language.ts';
 import { useAction } from '../kit/action.ts';
 import { ChangeForm } from '../kit/change-form.tsx';
 import { send } from '../kit/connection.ts';
+import { NoteField, noteOf } from '../kit/note-field.tsx';
 import { keyText } from './key-name.ts';
 import { deleteRequest } from './key-writes.ts';
 import { NoQuorum } from './quorum.tsx';
@@ -34,10 +36,11 @@ interface DeleteDialogProps {
 export function DeleteDialog({ item, name, onClose }: DeleteDialogProps): JSX.Element {
   const text = TEXT.value;
   const action = useAction();
+  const note = useSignal('');
   return (
     <Dialog title={text.title(keyText(name))} onClose={onClose}>
       <ChangeForm
-        request={deleteRequest(name, item.revision)}
+        request={deleteRequest(name, item.revision, noteOf(note.value))}
         action={action}
         button={text.button}
         isDangerous
@@ -47,6 +50,7 @@ export function DeleteDialog({ item, name, onClose }: DeleteDialogProps): JSX.El
         onCancel={() => onClose()}
       >
         <p>{text.effect(item.revision)}</p>
+        <NoteField note={note} />
         <NoQuorum />
       </ChangeForm>
     </Dialog>

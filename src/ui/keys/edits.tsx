@@ -1,7 +1,7 @@
 /**
- * Unsaved drafts. A draft outlives its dialog and view until it is saved or explicitly discarded.
- * Drafts are kept only in memory, because values may be secrets, so the browser asks for
- * confirmation before closing the page.
+ * Unsaved drafts. A draft outlives its dialog and view until it is saved or explicitly discarded,
+ * or the session ends. Drafts are kept only in memory, because values may be secrets, so the
+ * browser asks for confirmation before closing the page.
  */
 import { effect, signal } from '@preact/signals';
 import type { JSX } from 'preact';
@@ -9,8 +9,11 @@ import type { Item } from '../../client/item.ts';
 import type { Key } from '../../client/names.ts';
 import { texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
+import { onSessionEnd } from '../app/session.ts';
 import { holdInPage } from '../app/unsaved-work.ts';
 import { byteString, keyText } from './key-name.ts';
+import type { KeyState } from './key-reader.ts';
+import { type Lifetime, lifetimeOf } from './lifetime.ts';
 import { type Draft, draftOf } from './value-text.ts';
 
 const TEXT = texts(
@@ -29,9 +32,10 @@ const TEXT = texts(
 export interface Fields {
   readonly key: Key;
   readonly draft: Draft;
-  /** The content type, or `undefined` to infer it from the value. */
+  /** The content type and the TTL are `undefined` until the user changes them. */
   readonly contentType: string | undefined;
-  readonly ttl: string;
+  readonly ttl: string | undefined;
+  readonly note: string;
 }
 
 export interface Edit {
@@ -41,38 +45,43 @@ export interface Edit {
   readonly isNameOpen: boolean;
   /** The stored item when editing began, or `undefined` for a new key. */
   readonly item: Item | undefined;
-  /** The revision of the old version that is being restored, if any. */
-  readonly restores: number | undefined;
-  /** The lease that the key has or had, so that writing it anew does not make it permanent. */
-  readonly lease?: string | undefined;
+  /** The old version that is being restored, if any. */
+  readonly restores: Item | undefined;
+  /** The lifetime that the key has or had, so that writing it anew does not make it permanent. */
+  readonly lifetime: Lifetime;
   readonly first: Fields;
   readonly fields: Fields;
 }
 
-const MS_PER_S = 1_000;
+const UNTOUCHED = { contentType: undefined, ttl: undefined, note: '' };
 
 const unsaved = signal<readonly Edit[]>([]);
 
 effect(() => (unsaved.value.length > 0 ? holdInPage() : undefined));
+onSessionEnd(() => (unsaved.value = []));
 
 /** Starts editing a key, or resumes its draft. `earlier` is an old version to restore. */
-export function editOf(key: Key, item: Item | undefined, earlier?: Item): Edit {
-  const source = earlier ?? item;
-  const draft = draftOf(source?.bytes ?? new Uint8Array());
-  const first = { key, draft, contentType: source?.contentType, ttl: ownTtlOf(item ?? earlier) };
-  const restores = earlier?.revision;
-  const id = `${restores ?? 'present'} ${byteString(key)}`;
-  const lease = (item ?? earlier)?.lease;
-  return draftOr({ id, isNameOpen: false, item, restores, lease, first, fields: first });
+export function editOf(key: Key, present: KeyState, earlier?: Omit<KeyState, 'revision'>): Edit {
+  const [{ item }, restores] = [present, earlier?.item];
+  const first = {
+    key,
+    draft: draftOf((restores ?? item)?.bytes ?? new Uint8Array()),
+    ...UNTOUCHED,
+  };
+  const id = `${restores?.revision ?? 'present'} ${byteString(key)}`;
+  const source = item === undefined ? (earlier ?? present) : present;
+  const lifetime = lifetimeOf(source.item, source.readAtMs);
+  return draftOr({ id, isNameOpen: false, item, restores, lifetime, first, fields: first });
 }
 
 export function newKeyEdit(prefix: string): Edit {
-  const first = { key: prefix, draft: draftOf(new Uint8Array()), contentType: undefined, ttl: '' };
+  const first = { key: prefix, draft: draftOf(new Uint8Array()), ...UNTOUCHED };
   return draftOr({
     id: 'new',
     isNameOpen: true,
     item: undefined,
     restores: undefined,
+    lifetime: {},
     first,
     fields: first,
   });
@@ -80,12 +89,6 @@ export function newKeyEdit(prefix: string): Edit {
 
 function draftOr(fresh: Edit): Edit {
   return unsaved.peek().find(({ id }) => id === fresh.id) ?? fresh;
-}
-
-/** The key's remaining TTL, to prefill the form: saving without a TTL makes the key permanent. */
-function ownTtlOf(item: Item | undefined): string {
-  if (item?.ttlMs === undefined || item.lease !== undefined) return '';
-  return `${Math.max(1, Math.ceil(item.ttlMs / MS_PER_S))}s`;
 }
 
 /** Stores a draft, or discards it if `fields` is `undefined`. */

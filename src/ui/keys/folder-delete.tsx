@@ -14,6 +14,7 @@ import { ChangeForm } from '../kit/change-form.tsx';
 import { Command } from '../kit/command.tsx';
 import { client, send } from '../kit/connection.ts';
 import { shellWord } from '../../client/shell-words.ts';
+import { NoteField, noteOf } from '../kit/note-field.tsx';
 import { useReading } from '../kit/reading.ts';
 import { ReadingState } from '../kit/reading-state.tsx';
 import { keysText } from './folder-counts.ts';
@@ -24,9 +25,13 @@ const TEXT = texts(
   {
     title: (folder: string) => `Delete the folder ${folder}`,
     effect: (keys: string) =>
-      `This deletes ${keys}: all in this folder and in the folders below it. It can be undone only while it is in the history. If a key is added meanwhile, nothing is deleted.`,
+      `This deletes ${keys}: all in this folder and in the folders below it. It can be undone only while it is in the history.`,
+    unlessAdded: 'If a key is added meanwhile, nothing is deleted.',
+    unlessWritten: 'If a key is added or changed meanwhile, nothing is deleted.',
     empty: 'This folder has no keys.',
-    added: 'Nothing was deleted: keys were added meanwhile. Check the new count.',
+    outdated:
+      'Nothing was deleted: keys were added or changed meanwhile. Check the folder and the new count.',
+    evenChanged: 'Delete even keys whose values change meanwhile',
     button: (keys: string) => `Delete ${keys}`,
     cli: 'The web UI cannot delete this folder. The CLI can, in steps if it is large:',
     deleted: (keys: string, folder: string, revision: number) =>
@@ -35,9 +40,12 @@ const TEXT = texts(
   {
     title: (folder: string) => `删除目录 ${folder}`,
     effect: (keys: string) =>
-      `将删除该目录及其子目录下的全部 ${keys}，仅在历史版本保留期内可以撤销。若确认前有新键写入，则不会删除任何键。`,
+      `将删除该目录及其子目录下的全部 ${keys}，仅在历史版本保留期内可以撤销。`,
+    unlessAdded: '若确认前有新键写入，则不会删除任何键。',
+    unlessWritten: '若确认前有键被新增或修改，则不会删除任何键。',
     empty: '该目录下没有键。',
-    added: '未删除：目录中刚刚新增了键，请核对最新的数量。',
+    outdated: '未删除：目录中刚刚有键被新增或修改，请核对目录内容和最新的数量。',
+    evenChanged: '即使键的值在此期间被修改，也照样删除',
     button: (keys: string) => `删除 ${keys}`,
     cli: '无法在 Web UI 中删除该目录。请改用命令行，键较多时会自动分批删除：',
     deleted: (keys: string, folder: string, revision: number) =>
@@ -66,8 +74,11 @@ export function FolderDelete({ onClose, prefix }: FolderDeleteProps): JSX.Elemen
   const counted = useReading(`${isCutOff.value}`, (signal) =>
     client.kv.count({ prefix }, readOptions(signal)),
   );
-  /** Revision of a stale key count. Set when the delete fails because keys were added since. */
+  /** Revision of a stale key count. Set when the delete fails because keys were written since. */
   const outdated = useSignal<number | undefined>(undefined);
+  /** Without this choice, a folder that is written all the time could never be deleted. */
+  const evenChanged = useSignal(false);
+  const note = useSignal('');
   const { count, revision = 0 } = counted.value ?? {};
 
   async function remove(request: Call<TransactionJson | Truncated>): Promise<void> {
@@ -84,12 +95,14 @@ export function FolderDelete({ onClose, prefix }: FolderDeleteProps): JSX.Elemen
   }
 
   const { failure } = action;
+  const why = noteOf(note.value);
+  const noteFlag = why === undefined ? '' : ` --note ${shellWord(why)}`;
   const isForCli = failure instanceof SynodError && FOR_THE_CLI.has(failure.code);
   return (
     <Dialog title={text.title(keyText(prefix))} onClose={onClose}>
       {outdated.value !== undefined && (
         <Outcome key={outdated.value} tone="warn">
-          {text.added}
+          {text.outdated}
         </Outcome>
       )}
       <NoQuorum />
@@ -97,18 +110,38 @@ export function FolderDelete({ onClose, prefix }: FolderDeleteProps): JSX.Elemen
       {count === 0 && <p>{text.empty}</p>}
       {count !== undefined && count > 0 && (
         <ChangeForm
-          request={deletionOf(prefix, revision)}
+          request={deletionOf(
+            prefix,
+            { [evenChanged.value ? 'createRevision' : 'revision']: revision + 1 },
+            why,
+          )}
           action={action}
           button={text.button(keysText(count))}
           isDangerous
           onSubmit={remove}
           onCancel={() => onClose()}
         >
-          <p>{text.effect(keysText(count))}</p>
+          <p>
+            {text.effect(keysText(count))}{' '}
+            {evenChanged.value ? text.unlessAdded : text.unlessWritten}
+          </p>
+          {outdated.value !== undefined && (
+            <p>
+              <label>
+                <input
+                  type="checkbox"
+                  checked={evenChanged.value}
+                  onChange={() => (evenChanged.value = !evenChanged.value)}
+                />
+                {text.evenChanged}
+              </label>
+            </p>
+          )}
+          <NoteField note={note} />
           {isForCli && typeof prefix === 'string' && (
             <figure class="request">
               <figcaption>{text.cli}</figcaption>
-              <Command text={`synod del --prefix ${shellWord(prefix)}`} />
+              <Command text={`synod del --prefix ${shellWord(prefix)}${noteFlag}`} />
             </figure>
           )}
         </ChangeForm>
@@ -117,12 +150,18 @@ export function FolderDelete({ onClose, prefix }: FolderDeleteProps): JSX.Elemen
   );
 }
 
-/** Builds a transaction that deletes the folder unless it has a key created after `revision`. */
-function deletionOf(prefix: Key, revision: number): Call<TransactionJson | Truncated> {
+/** Builds a transaction that deletes the folder if all its keys are below the given revision. */
+function deletionOf(
+  prefix: Key,
+  below: Readonly<Record<string, number>>,
+  note: string | undefined,
+): Call<TransactionJson | Truncated> {
   const range = rangeQuery({ prefix });
-  const guard = { ...range, createRevision: revision + 1, op: '<' };
+  const guard = { ...range, ...below, op: '<' };
   // oxlint-disable-next-line no-thenable -- `then` is a field of the transaction API
-  return KV.txn(JSON.stringify({ if: [guard], then: [{ op: 'deletePrefix', ...range }] }));
+  return KV.txn(JSON.stringify({ if: [guard], then: [{ op: 'deletePrefix', ...range }] }), {
+    note,
+  });
 }
 
 export function FolderDeletedNotice({ keys, prefix, revision }: FolderDeleted): JSX.Element {

@@ -5,7 +5,7 @@ import { useRef } from 'preact/hooks';
 import type { Key } from '../../client/names.ts';
 import { type ChangesPage, KV, type RevisionSummary } from '../../client/routes/kv.ts';
 import { texts } from '../app/language.ts';
-import { may, tokenChanges } from '../kit/access.ts';
+import { may } from '../kit/access.ts';
 import { client } from '../kit/connection.ts';
 import { CursorPages, FIRST_PAGE } from '../kit/cursor-pages.tsx';
 import { Failure } from '../kit/failure.tsx';
@@ -109,7 +109,7 @@ export function FolderHistory({ prefix }: { readonly prefix: Key }): JSX.Element
           <tbody>
             {page.items.map((one) => (
               <Row
-                key={`${one.revision} ${tokenChanges.value}`}
+                key={one.revision}
                 changes={page.changes}
                 prefix={prefix}
                 summary={one}

@@ -1,20 +1,25 @@
 /**
  * Creates, edits or restores a key. The write is a compare-and-swap on the revision that the user
  * saw, so it never overwrites an unseen change. On a conflict, the user sees a diff and decides.
+ * A field that the user has not touched follows the stored key, also after a conflict.
  */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { sourceOf } from '../../client/bytes.ts';
 import { ConditionFailed } from '../../client/errors.ts';
+import type { Item } from '../../client/item.ts';
 import { apiDuration } from '../app/amounts.ts';
 import { Dialog } from '../app/dialog.tsx';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
+import { Outcome } from '../app/outcome.tsx';
+import { askToDiscard } from '../app/unsaved-work.ts';
 import { useAction } from '../kit/action.ts';
 import { ChangeForm } from '../kit/change-form.tsx';
 import { send } from '../kit/connection.ts';
+import { NoteField, noteOf } from '../kit/note-field.tsx';
 import { TtlField } from '../kit/ttl-field.tsx';
 import type { EditorHandle } from '../editor/editor.tsx';
 import { Conflict } from './conflict.tsx';
@@ -22,11 +27,12 @@ import { type Edit, type Fields, forgetSaved, keepDraft } from './edits.tsx';
 import { isJsonType, isMeantAsJson, type JsonProblem, jsonProblem } from './json-text.ts';
 import { keyText } from './key-name.ts';
 import { type KeyState, readKey } from './key-reader.ts';
-import { type KeyWrite, type Put, putRequest } from './key-writes.ts';
+import { type Put, putRequest } from './key-writes.ts';
+import { type Lifetime, lifetimeOf, ttlUntil } from './lifetime.ts';
 import { NoQuorum } from './quorum.tsx';
 import { ValueDiff } from './value-diff.tsx';
 import { ValueField, wrongAt } from './value-field.tsx';
-import { bytesIn, isSameBytes } from './value-text.ts';
+import { bytesIn, draftOf, isSameBytes } from './value-text.ts';
 import type { Written } from './written-notice.tsx';
 
 const TEXT = texts(
@@ -46,6 +52,16 @@ const TEXT = texts(
       `This replaces the value, if the key is still at revision ${revision}.`,
     expires: (ttl: string) => `The key is deleted ${ttl} later.`,
     leased: (lease: string) => `The key is deleted when lease ${lease} ends.`,
+    keepsExpiry: 'The time at which the key expires stays the same.',
+    odd: {
+      folder:
+        'Nothing was saved yet: the name ends in “/”, like a folder. Add the key’s own name after it.',
+      space:
+        'Nothing was saved yet: the name begins or ends with a space, which is easy to overlook.',
+    },
+    anyway: 'Save under this name anyway',
+    discard: 'Discard your changes',
+    discarded: 'What you have entered here is not saved, and cannot be brought back.',
     save: 'Save',
     restore: 'Restore',
     overwrite: 'Overwrite with your value',
@@ -65,6 +81,14 @@ const TEXT = texts(
     replaces: (revision: number) => `仅当该键的修订号仍为 ${revision} 时才会写入。`,
     expires: (ttl: string) => `保存 ${ttl} 后自动删除。`,
     leased: (lease: string) => `租约 ${lease} 结束时自动删除。`,
+    keepsExpiry: '该键的到期时间保持不变。',
+    odd: {
+      folder: '尚未保存：键名以“/”结尾，看起来是目录。请在后面补上键本身的名称。',
+      space: '尚未保存：键名的开头或结尾有空格，很容易被忽略。',
+    },
+    anyway: '仍以此名称保存',
+    discard: '放弃修改',
+    discarded: '你在这里输入的内容尚未保存，放弃后无法找回。',
     save: '保存',
     restore: '恢复',
     overwrite: '仍然覆盖',
@@ -88,15 +112,28 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
   const draft = useSignal(edit.fields.draft);
   const chosenType = useSignal(edit.fields.contentType);
   const ttl = useSignal(edit.fields.ttl);
+  const note = useSignal(edit.fields.note);
+  /** What is odd about the new key's name, once the user has been told. */
+  const oddity = useSignal<Oddity | undefined>(undefined);
   const conflict = useSignal<KeyState | undefined>(undefined);
   /** How invalid JSON was handled: the save was refused, or the user chose to save as text. */
   const verdict = useSignal<'refused' | 'asText' | undefined>(undefined);
 
   const fields = useMemo<Fields>(
-    () => ({ key: key.value, draft: draft.value, contentType: chosenType.value, ttl: ttl.value }),
-    [key.value, draft.value, chosenType.value, ttl.value],
+    () => ({
+      key: key.value,
+      draft: draft.value,
+      contentType: chosenType.value,
+      ttl: ttl.value,
+      note: note.value,
+    }),
+    [key.value, draft.value, chosenType.value, ttl.value, note.value],
   );
-  const { bytes, contentType, isChanged, json } = useMemo(() => examine(edit, fields), [fields]);
+  const seen = conflict.value === undefined ? item : conflict.value.item;
+  const { bytes, contentType, isChanged, json } = useMemo(
+    () => examine(edit, fields, seen),
+    [fields, seen],
+  );
   useLayoutEffect(() => keepDraft(edit, isChanged ? fields : undefined), [fields]);
   useLayoutEffect(() => {
     // Scroll to the error: after Ctrl+Enter, the end of the form may be off screen.
@@ -105,16 +142,26 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
 
   const isBroken = json?.problem !== undefined;
   const isAsText = isBroken && verdict.value === 'asText';
-  const seen = conflict.value === undefined ? item : conflict.value.item;
-  const { lease } = seen ?? edit;
-  const isRetyped = fields.contentType !== edit.first.contentType && !isJsonType(contentType);
+  const stored = useMemo(() => storedLifetime(edit, conflict.value), [conflict.value]);
+  const storedTtl = useMemo(
+    () => stored.ttl ?? (stored.untilMs === undefined ? '' : ttlUntil(stored.untilMs)),
+    [stored],
+  );
+  const lifetime =
+    ttl.value === undefined || stored.lease !== undefined
+      ? stored
+      : { ttl: apiDuration(ttl.value) };
+  const isRetyped =
+    fields.contentType !== undefined &&
+    contentType !== seen?.contentType &&
+    !isJsonType(contentType);
   const put: Put = {
     key: key.value,
     contentType: isAsText && !contentType.startsWith('text/plain') ? PLAIN : contentType,
     exactType: isRetyped || isAsText || restores !== undefined,
     revision: seen?.revision,
-    ttl: lease === undefined ? apiDuration(ttl.value) : undefined,
-    lease,
+    ...lifetime,
+    note: noteOf(note.value),
     file: draft.value.type === 'file' ? draft.value.name : undefined,
   };
   const yours = useMemo(
@@ -122,19 +169,32 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
     [bytes, put.contentType],
   );
 
-  async function save(request: KeyWrite): Promise<void> {
+  async function save(): Promise<void> {
+    if (bytes === undefined) return;
+    if (isNameOpen && oddity.value === undefined) {
+      oddity.value = oddityOf(put);
+      if (oddity.value !== undefined) return;
+    }
     if (isBroken && !isAsText) {
       verdict.value = 'refused';
       return;
     }
     try {
-      const result = await send(request);
+      // Build the request anew, because what is left of a TTL has shrunk since it was shown.
+      const result = await send(putRequest(put, bytes));
       forgetSaved(fields);
       onClose({ type: 'saved', name: put.key, result });
     } catch (error) {
       if (!(error instanceof ConditionFailed)) throw error;
       const present = await readKey(put.key);
-      if (key.peek() === put.key) conflict.value = present;
+      if (key.peek() !== put.key) return;
+      const isUntouched =
+        restores === undefined &&
+        seen !== undefined &&
+        draft.peek() === fields.draft &&
+        isSameBytes(bytes, seen.bytes);
+      if (isUntouched && present.item !== undefined) draft.value = draftOf(present.item.bytes);
+      conflict.value = present;
     }
   }
 
@@ -144,13 +204,18 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
   }
 
   function cancel(): void {
+    const discard = (): void => {
+      keepDraft(edit, undefined);
+      onClose();
+    };
     // Keep the draft while a write is in flight, because it may still fail.
-    if (!action.isBusy) keepDraft(edit, undefined);
-    onClose();
+    if (action.isBusy || !isChanged) onClose();
+    else askToDiscard({ action: text.discard, warning: text.discarded, onDiscard: discard });
   }
 
   function rename(value: string): void {
     key.value = value;
+    oddity.value = undefined;
     conflict.value = undefined;
   }
 
@@ -160,7 +225,8 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
   }
 
   const isOverwriting = conflict.value?.item !== undefined;
-  const usualButton = restores === undefined ? text.save : text.restore;
+  const saveButton = oddity.value === undefined ? text.save : text.anyway;
+  const usualButton = restores === undefined ? saveButton : text.restore;
   return (
     <Dialog title={titleOf(edit)} isWide onClose={onClose}>
       <div ref={body} class="keys-editing" onSubmit={showProblem} onKeyDown={saveByShortcut}>
@@ -169,11 +235,15 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
           action={action}
           button={isOverwriting ? text.overwrite : usualButton}
           isDangerous={isOverwriting}
+          isUnchanged={!isChanged && item !== undefined && restores === undefined}
           onSubmit={save}
           onCancel={cancel}
         >
           {isNameOpen && typeof put.key === 'string' && (
             <Field label={text.key} value={put.key} onInput={rename} isRequired isFirst />
+          )}
+          {oddity.value !== undefined && conflict.value === undefined && (
+            <Outcome tone="warn">{text.odd[oddity.value]}</Outcome>
           )}
           <ValueField
             draft={draft}
@@ -203,8 +273,9 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
               onInput={retype}
               isRequired
             />
-            {put.lease === undefined && <TtlField ttl={ttl} />}
+            {put.lease === undefined && <TtlField ttl={ttl} untouched={storedTtl} />}
           </div>
+          <NoteField note={note} />
           {restores !== undefined && seen && yours && conflict.value === undefined && (
             <ValueDiff
               before={seen}
@@ -213,7 +284,12 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
             />
           )}
           {conflict.value !== undefined && (
-            <Conflict key={conflict.value.revision} stored={seen} yours={yours} />
+            <Conflict
+              key={conflict.value.revision}
+              stored={seen}
+              yours={yours}
+              lifetimes={[stored, lifetime]}
+            />
           )}
           <Effect put={put} />
           <NoQuorum />
@@ -230,11 +306,39 @@ interface Examined {
   readonly isChanged: boolean;
 }
 
-function examine({ first }: Edit, { contentType: chosen, draft, key, ttl }: Fields): Examined {
+type Oddity = 'folder' | 'space';
+
+/** Such names are valid, but seldom meant. */
+function oddityOf({ key }: Put): Oddity | undefined {
+  if (typeof key !== 'string') return undefined;
+  if (key.endsWith('/')) return 'folder';
+  return key === key.trim() ? undefined : 'space';
+}
+
+/** The lifetime that a save gives the key if the user enters no TTL. */
+function storedLifetime(
+  { item, lifetime, restores }: Edit,
+  conflict: KeyState | undefined,
+): Lifetime {
+  if (conflict?.item !== undefined) return lifetimeOf(conflict.item, conflict.readAtMs);
+  // A key that has expired meanwhile comes back with the TTL that the user saw.
+  const { ttlMs } = item ?? restores ?? {};
+  const isGone = conflict !== undefined || item === undefined;
+  const hasExpired = isGone && ttlMs !== undefined && (lifetime.untilMs ?? Infinity) <= Date.now();
+  return hasExpired ? { ttl: ttlUntil(Date.now() + ttlMs) } : lifetime;
+}
+
+function examine(
+  { first, item, restores }: Edit,
+  fields: Fields,
+  seen: Item | undefined,
+): Examined {
+  const { draft, key, note, ttl } = fields;
+  const chosen = fields.contentType ?? (restores ?? seen ?? item)?.contentType;
   const [bytes, firstBytes] = [bytesIn(draft), bytesIn(first.draft)];
   const isSame = bytes !== undefined && firstBytes !== undefined && isSameBytes(bytes, firstBytes);
   const isChanged =
-    !isSame || key !== first.key || chosen !== first.contentType || ttl !== first.ttl;
+    !isSame || key !== first.key || note !== '' || (fields.contentType ?? ttl) !== undefined;
   if (draft.type !== 'text') {
     const contentType = chosen ?? 'application/octet-stream';
     const isJson = bytes !== undefined && isJsonType(contentType);
@@ -258,15 +362,16 @@ function examine({ first }: Edit, { contentType: chosen, draft, key, ttl }: Fiel
 function titleOf({ first, isNameOpen, restores }: Edit): string {
   const [text, name] = [TEXT.value, keyText(first.key)];
   if (isNameOpen) return text.create;
-  return restores === undefined ? text.edit(name) : text.restoreOf(name, restores);
+  return restores === undefined ? text.edit(name) : text.restoreOf(name, restores.revision);
 }
 
-function Effect({ put: { lease, revision, ttl } }: { readonly put: Put }): JSX.Element {
+function Effect({ put: { lease, revision, ttl, untilMs } }: { readonly put: Put }): JSX.Element {
   const text = TEXT.value;
   return (
     <p>
       {revision === undefined ? text.creates : text.replaces(revision)}{' '}
       {ttl !== undefined && text.expires(ttl)}
+      {untilMs !== undefined && text.keepsExpiry}
       {lease !== undefined && text.leased(lease)}
     </p>
   );

@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { texts } from '../app/language.ts';
 import { linkTo } from '../app/route.ts';
+import { onSessionEnd } from '../app/session.ts';
 import { type CountOf, keysText } from './folder-counts.ts';
 import { keyText } from './key-name.ts';
 import { type Found, type Search, searchQuery } from './key-search.ts';
@@ -40,6 +41,7 @@ const TEXT = texts(
 
 /** Maps each page's link to the previous page's, because the store only lists forwards. */
 const cameFrom = new Map<string, string>();
+onSessionEnd(() => cameFrom.clear());
 
 interface PageProps {
   readonly search: Search;

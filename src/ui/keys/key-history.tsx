@@ -54,7 +54,7 @@ interface KeyHistoryProps {
   readonly revision: number | undefined;
   readonly present: Item | undefined;
   /** Callback to restore an old version, or `undefined` without write permission. */
-  readonly onRestore: ((earlier: Item) => void) | undefined;
+  readonly onRestore: ((earlier: Item, readAtMs: number) => void) | undefined;
 }
 
 export function KeyHistory({ name, onRestore, present, revision }: KeyHistoryProps): JSX.Element {
@@ -69,6 +69,7 @@ export function KeyHistory({ name, onRestore, present, revision }: KeyHistoryPro
       entries: found === undefined ? [] : historyItemsIn(found).map(historyEntryOf),
       times: found?.times,
       next: found?.next,
+      readAtMs: Date.now(),
     };
   });
   const kept = useReading(
@@ -84,6 +85,7 @@ export function KeyHistory({ name, onRestore, present, revision }: KeyHistoryPro
     const iso = page.value?.times?.[at];
     return typeof iso === 'string' ? <Time iso={iso} /> : undefined;
   };
+  const { readAtMs = 0 } = page.value ?? {};
   const first = useRef(revision);
   useEffect(() => {
     if (revision !== first.current) page.again();
@@ -106,6 +108,7 @@ export function KeyHistory({ name, onRestore, present, revision }: KeyHistoryPro
                 name={name}
                 item={item}
                 present={present}
+                readAtMs={readAtMs}
                 older={all[at + 1]?.item}
                 newer={all[at - 1]?.item}
                 onRestore={own === present?.revision ? undefined : onRestore}
@@ -122,6 +125,7 @@ export function KeyHistory({ name, onRestore, present, revision }: KeyHistoryPro
 
 interface RevisionProps extends Pick<KeyHistoryProps, 'name' | 'onRestore' | 'present'> {
   readonly item: Item;
+  readonly readAtMs: number;
   /** The key's previous version, if it is on the same page of the history. */
   readonly older: Item | undefined;
   readonly newer: Item | undefined;
@@ -161,7 +165,7 @@ function obstacleOf(item: Item): 'released' | 'ended' | undefined {
   return item.ttlMs === 0 ? 'ended' : undefined;
 }
 
-function Change({ item, name, older, onRestore, present }: RevisionProps): JSX.Element {
+function Change({ item, name, older, onRestore, present, readAtMs }: RevisionProps): JSX.Element {
   const text = TEXT.value;
   const isWhole = useSignal(false);
   const reading = useReading(
@@ -187,7 +191,7 @@ function Change({ item, name, older, onRestore, present }: RevisionProps): JSX.E
       {onRestore && obstacle && <p class="fine dim keys-tight">{text[obstacle]}</p>}
       <div class="row keys-actions">
         {onRestore !== undefined && obstacle === undefined && (
-          <button type="button" class="small" onClick={() => onRestore(item)}>
+          <button type="button" class="small" onClick={() => onRestore(item, readAtMs)}>
             {text.restore}
           </button>
         )}

@@ -9,6 +9,7 @@ import { replaceRoute } from '../app/route.ts';
 import { may } from '../kit/access.ts';
 import { ReadingState } from '../kit/reading-state.tsx';
 import { ShownRequest } from '../kit/shown-request.tsx';
+import { StraySpace } from '../kit/stray-space.tsx';
 import { type Edit, newKeyEdit, UnsavedDrafts } from './edits.tsx';
 import { keysText, useCounts } from './folder-counts.ts';
 import { FolderDelete, type FolderDeleted, FolderDeletedNotice } from './folder-delete.tsx';
@@ -29,7 +30,7 @@ import {
 import { useLiveReading } from './live-reading.ts';
 import { isCutOff, NoQuorum, readOptions } from './quorum.tsx';
 import { PrefixOffer, SearchField } from './search-field.tsx';
-import { UndoButton } from './undo.tsx';
+import { Undoable } from './undo.tsx';
 import { type Written, WrittenNotice } from './written-notice.tsx';
 
 const TEXT = texts(
@@ -97,9 +98,11 @@ export function KeyList({ search }: { readonly search: Search }): JSX.Element {
     <>
       <NoQuorum />
       {now?.type === 'saved' && <WrittenNotice written={now} />}
-      {now?.type === 'folderDeleted' && <FolderDeletedNotice {...now} />}
+      {now?.type === 'folderDeleted' && now.keys === 0 && <FolderDeletedNotice {...now} />}
       {now?.type === 'folderDeleted' && now.keys > 0 && (
-        <UndoButton revision={now.revision} onUndone={page.again} />
+        <Undoable revision={now.revision} onUndone={page.again}>
+          <FolderDeletedNotice {...now} />
+        </Undoable>
       )}
       {now?.type !== 'editing' && <UnsavedDrafts onResume={open} />}
       <FolderTabs prefix={prefix} canFollow={part === ''}>
@@ -164,6 +167,7 @@ export function KeyList({ search }: { readonly search: Search }): JSX.Element {
             )}
         </div>
       </div>
+      <StraySpace typed={part} onTrim={(trimmed) => change({ part: trimmed })} />
       {part !== '' && <PrefixOffer search={search} isBusy={isBusy} />}
       {exported.value !== undefined && (
         <FolderExport

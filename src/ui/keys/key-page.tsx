@@ -20,7 +20,7 @@ import { KeyHistory } from './key-history.tsx';
 import { Folders } from './key-links.tsx';
 import { readKey, useWatch } from './key-reader.ts';
 import { isCutOff, NoQuorum } from './quorum.tsx';
-import { UndoButton } from './undo.tsx';
+import { Undoable } from './undo.tsx';
 import { ValueView } from './value-view.tsx';
 import { type Written, WrittenNotice } from './written-notice.tsx';
 
@@ -76,14 +76,16 @@ export function KeyPage({ name }: { readonly name: Key }): JSX.Element {
     <>
       <NoQuorum />
       <Folders of={name} />
-      {(now?.type === 'saved' || now?.type === 'deleted') && <WrittenNotice written={now} />}
+      {now?.type === 'saved' && <WrittenNotice written={now} />}
       {now?.type === 'deleted' && (
-        <UndoButton revision={now.result.revision} onUndone={reading.again} />
+        <Undoable revision={now.result.revision} onUndone={reading.again}>
+          <WrittenNotice written={now} />
+        </Undoable>
       )}
       {now?.type !== 'editing' && <UnsavedDrafts onResume={open} />}
       <div class="row buttons">
         {mayWrite && (
-          <button type="button" class="primary" onClick={() => open(editOf(name, item))}>
+          <button type="button" class="primary" onClick={() => open(editOf(name, read))}>
             {item === undefined ? text.create : text.edit}
           </button>
         )}
@@ -114,7 +116,11 @@ export function KeyPage({ name }: { readonly name: Key }): JSX.Element {
           name={name}
           revision={read.revision}
           present={item}
-          onRestore={mayWrite ? (earlier) => open(editOf(name, item, earlier)) : undefined}
+          onRestore={
+            mayWrite
+              ? (earlier, readAtMs) => open(editOf(name, read, { item: earlier, readAtMs }))
+              : undefined
+          }
         />
       )}
       <Requests name={name} />

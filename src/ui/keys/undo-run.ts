@@ -87,11 +87,12 @@ export async function previewUndo(undo: Undo, signal: AbortSignal): Promise<Tall
 /** Returns `undefined`, and writes nothing, if it finds more keys to skip than were confirmed. */
 export async function runUndo(
   confirmed: Tally,
+  reason: string | undefined,
   onProgress: (keys: number) => void,
 ): Promise<Tally | undefined> {
   const tally = new Tally(confirmed.undo);
   const what = undoNote(tally.undo.revision, { prefix: prefixOf(tally.undo) });
-  const note = reversalNote(what, confirmed.skipped);
+  const note = reversalNote(what, confirmed.skipped, reason);
   try {
     for await (const batch of batchesFor(tally)) {
       if (tally.transactions === 0 && tally.skipped > confirmed.skipped) return undefined;

@@ -1,6 +1,7 @@
 /** Undoes a revision as `synod undo` does: shows the plan, asks, writes, and reports. */
 import { useSignal } from '@preact/signals';
-import type { JSX } from 'preact';
+import type { ComponentChildren, JSX } from 'preact';
+import { useRef } from 'preact/hooks';
 import { SynodError } from '../../client/errors.ts';
 import type { Key } from '../../client/names.ts';
 import { Dialog } from '../app/dialog.tsx';
@@ -8,6 +9,7 @@ import { texts } from '../app/language.ts';
 import { Outcome } from '../app/outcome.tsx';
 import { may } from '../kit/access.ts';
 import { useAction } from '../kit/action.ts';
+import { NoteField, noteOf } from '../kit/note-field.tsx';
 import { useReading } from '../kit/reading.ts';
 import { ReadingState } from '../kit/reading-state.tsx';
 import { keysText } from './folder-counts.ts';
@@ -36,10 +38,15 @@ const TEXT = texts(
   },
 );
 
+/** Leaves room in the note for what was undone. */
+const OWN_NOTE_BYTES = 124;
+
 interface Undoing {
   readonly open: (revision: number) => void;
   /** Whether the last undo ran to its end. */
   readonly isDone: boolean;
+  /** Whether an undo has set back any key. */
+  readonly hasWritten: boolean;
   /** The dialog, and the result. That appears even if the dialog was closed meanwhile. */
   readonly view: JSX.Element;
 }
@@ -47,9 +54,11 @@ interface Undoing {
 export function useUndo(folder: Key, onUndone: () => void): Undoing {
   const opened = useSignal<number | undefined>(undefined);
   const result = useSignal<Tally | undefined>(undefined);
+  const hasWritten = useSignal(false);
   const finish = (tally: Tally): void => {
     if (opened.peek() === tally.undo.revision) opened.value = undefined;
     result.value = tally;
+    hasWritten.value ||= tally.written + tally.same > 0;
     onUndone();
   };
   const open = (revision: number): void => {
@@ -69,19 +78,22 @@ export function useUndo(folder: Key, onUndone: () => void): Undoing {
       )}
     </>
   );
-  return { open, view, isDone: result.value !== undefined && result.value.failure === undefined };
+  const isDone = result.value !== undefined && result.value.failure === undefined;
+  return { open, view, isDone, hasWritten: hasWritten.value };
 }
 
-interface UndoButtonProps {
+interface UndoableProps {
   readonly revision: number;
   readonly onUndone: () => void;
+  readonly children: ComponentChildren;
 }
 
-/** Offers to undo what the user has just done. */
-export function UndoButton({ onUndone, revision }: UndoButtonProps): JSX.Element {
-  const { isDone, open, view } = useUndo('', onUndone);
+/** Shows what the user has just done for as long as that holds, and offers to undo it. */
+export function Undoable({ children, onUndone, revision }: UndoableProps): JSX.Element {
+  const { hasWritten, isDone, open, view } = useUndo('', onUndone);
   return (
     <>
+      {!hasWritten && children}
       {view}
       {!isDone && (
         <div class="row buttons">
@@ -107,6 +119,8 @@ function UndoDialog({ folder, onClose, onDone, revision }: UndoDialogProps): JSX
   const isNarrowed = useSignal(false);
   const outdated = useSignal<Tally | undefined>(undefined);
   const written = useSignal(0);
+  const note = useSignal('');
+  const form = useRef<HTMLFormElement>(null);
   const reading = useReading(`${isNarrowed.value}`, (signal) =>
     previewUndo({ revision, folder, isNarrowed: isNarrowed.peek() }, signal),
   );
@@ -114,9 +128,9 @@ function UndoDialog({ folder, onClose, onDone, revision }: UndoDialogProps): JSX
 
   function confirm(event: MouseEvent): void {
     // The second half of a double click must not confirm a plan that the first brought up.
-    if (plan === undefined || event.detail > 1) return;
+    if (plan === undefined || event.detail > 1 || form.current?.reportValidity() === false) return;
     action.run(async () => {
-      const tally = await runUndo(plan, (keys) => (written.value = keys));
+      const tally = await runUndo(plan, noteOf(note.value), (keys) => (written.value = keys));
       if (tally !== undefined) return onDone(tally);
       outdated.value = plan;
       reading.again();
@@ -135,6 +149,11 @@ function UndoDialog({ folder, onClose, onDone, revision }: UndoDialogProps): JSX
       <NoQuorum />
       <ReadingState of={reading} />
       {plan !== undefined && <UndoPlan plan={plan} />}
+      {plan !== undefined && plan.written > 0 && (
+        <form ref={form} onSubmit={(event) => event.preventDefault()}>
+          <NoteField note={note} reservedBytes={OWN_NOTE_BYTES} />
+        </form>
+      )}
       {written.value > 0 && (
         <progress aria-label={text.undo} value={written.value} max={plan?.written} />
       )}

@@ -16,6 +16,8 @@ export interface Rights {
   readonly isOn: boolean;
   /** The token's name, or `undefined` if no token is in use. */
   readonly name: string | undefined;
+  /** Tells apart the people who sign in with JWTs for the same token. */
+  readonly subject?: string | undefined;
   readonly rules: readonly Rule[];
   /** The `Date.now()` at which the token is expected to expire, if it does. */
   readonly untilMs?: number | undefined;
@@ -135,9 +137,9 @@ async function askForRights(text: string): Promise<Rights | Rejection> {
   // Use a separate API client, because the shared client blocks while the token prompt is open.
   const own = connect(REPLICA_URL, { token: text || undefined, timeoutMs: ASK_MS });
   try {
-    const { enabled, name, remaining, rules } = await own.auth.self();
+    const { enabled, name, remaining, rules, subject } = await own.auth.self();
     const untilMs = remaining === undefined ? undefined : Date.now() + durationMs(remaining);
-    return { isOn: enabled, name: name ?? undefined, rules: rules.map(ruleOf), untilMs };
+    return { isOn: enabled, name: name ?? undefined, subject, rules: rules.map(ruleOf), untilMs };
   } catch (error) {
     if (!(error instanceof SynodError) || error.status !== 401) throw error;
     return rejectionIn(error.problem);

@@ -14,6 +14,7 @@ import { pause } from '../../client/cutoff.ts';
 import { SynodError } from '../../client/errors.ts';
 import type { Call } from '../../client/routes/call.ts';
 import { CLUSTER } from '../../client/routes/cluster.ts';
+import { session } from '../app/session.ts';
 import { askForToken, currentToken, loadRights, question, rejectionIn } from './access.ts';
 import { REPLICA_URL } from './replica-url.ts';
 
@@ -85,5 +86,10 @@ export function ifPresent<Result>(read: Promise<Result>): Promise<Result | undef
 
 /** Sends a mutating request. The client retries only if the request cannot take effect twice. */
 export function send<Result>(call: Call<Result>): Promise<Result> {
-  return client.send({ ...call, attemptMs: CHANGE_MS });
+  // A write that waits for a token must not go out with the next person's.
+  return client.send({
+    ...call,
+    signal: call.signal ?? session.peek().signal,
+    attemptMs: CHANGE_MS,
+  });
 }

@@ -48,11 +48,11 @@ function headerOption([name, value]: readonly [string, string | undefined]): rea
   return value === undefined ? [] : ['-H', `${usual}: ${value}`];
 }
 
-function bodyOf({ body, file }: ShownCall): CurlRequest['body'] {
+function bodyOf({ body, file, path }: ShownCall): CurlRequest['body'] {
   if (body === undefined) return undefined;
   const bytes = bytesOf(body);
   if (file !== undefined || bytes.length > INLINE_BYTES) {
-    return { file: file ?? 'FILE_WITH_THE_VALUE' };
+    return { file: file ?? (path.startsWith(KEYS) ? 'FILE_WITH_THE_VALUE' : 'FILE_WITH_THE_JSON') };
   }
   const text = plainTextOf(bytes);
   // Use base64 for text with carriage returns or tabs, because terminals alter them on paste.

@@ -14,6 +14,7 @@ import { isRemoved, live, unready } from './live.ts';
 import { LostReplica, RemovedReplica } from './lost-replica.tsx';
 import { rightText, RuleList } from './rule-list.tsx';
 import type { Right } from './rules.ts';
+import { noteUser } from './token-user.ts';
 
 const TEXT = texts(
   {
@@ -52,6 +53,7 @@ export function Screen({ children, isOverview = false, needs, title }: ScreenPro
     // Navigation removed the focused link, so move the focus to the heading.
     if (hasMoved() && document.activeElement === document.body) heading.current?.focus();
   }, []);
+  noteUser(rights.value);
   const { isOn = false, name } = rights.value ?? {};
   // Other screens stay, because they may hold unsaved work.
   const isOfCluster = needs.every(({ part }) => part === 'cluster');

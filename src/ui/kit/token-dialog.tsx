@@ -13,6 +13,7 @@ import {
 } from './access.ts';
 import { durationText, nowMs } from './clock.ts';
 import { RuleList } from './rule-list.tsx';
+import { UnsavedWarning } from './unsaved-warning.tsx';
 
 const TEXT = texts(
   {
@@ -112,6 +113,7 @@ function OpenDialog({ why }: { readonly why: 'missing' | 'refused' | 'change' })
             )}
           </>
         )}
+        <UnsavedWarning />
         <div class="field">
           <label for="token">{text.label}</label>
           <input

@@ -24,7 +24,9 @@ const TEXT = texts(
 
 interface TtlFieldProps {
   /** The typed text. `apiDuration` converts it for a request. */
-  readonly ttl: Signal<string>;
+  readonly ttl: Signal<string> | Signal<string | undefined>;
+  /** What the field shows while `ttl` is `undefined`. */
+  readonly untouched?: string;
   readonly label?: string;
   readonly hint?: string;
   readonly isRequired?: boolean;
@@ -32,16 +34,17 @@ interface TtlFieldProps {
 }
 
 export function TtlField(props: TtlFieldProps): JSX.Element {
-  const { hint, isFirst = false, isRequired = false, label, ttl } = props;
+  const { hint, isFirst = false, isRequired = false, label, ttl, untouched = '' } = props;
+  const typed = ttl.value ?? untouched;
   const text = TEXT.value;
   return (
     <Field
       label={label ?? text.label}
       hint={hint ?? (isRequired ? text.hint : text.optional)}
-      problem={ttl.value === '' || apiDuration(ttl.value) !== undefined ? undefined : text.problem}
+      problem={typed === '' || apiDuration(typed) !== undefined ? undefined : text.problem}
       isRequired={isRequired}
       isFirst={isFirst}
-      value={ttl.value}
+      value={typed}
       onInput={(value) => (ttl.value = value.trimStart())}
     />
   );

@@ -101,19 +101,23 @@ export function wordsOf(change: LeaseChange): Words {
   }
 }
 
-export function requestOf(change: LeaseChange, ttl: string): Call<ChangeResult> {
+export function requestOf(
+  change: LeaseChange,
+  ttl: string,
+  note: string | undefined,
+): Call<ChangeResult> {
   switch (change.type) {
     case 'grant':
       return LEASES.grant(ttl);
     case 'renew':
       return LEASES.keepAlive(change.lease.id);
     case 'end':
-      return LEASES.revoke(change.lease.id);
+      return LEASES.revoke(change.lease.id, { note });
     case 'acquire':
       return LOCKS.acquire(change.name, ttl);
     case 'release':
       // Pass the fencing token that the user saw, so we never release a newer holder's lock.
-      return LOCKS.release({ name: change.lock.name, number: change.lock.fence });
+      return LOCKS.release({ name: change.lock.name, number: change.lock.fence }, { note });
     default:
       return unreachable(change);
   }

@@ -5,12 +5,14 @@ import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { durationMs } from '../../client/duration.ts';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
-import { linkTo } from '../app/route.ts';
+import { linkTo, replaceRoute } from '../app/route.ts';
 import { may } from '../kit/access.ts';
 import { durationText } from '../kit/clock.ts';
 import { client, ifPresent } from '../kit/connection.ts';
 import { useReading } from '../kit/reading.ts';
 import { ReadingState } from '../kit/reading-state.tsx';
+import { StraySpace } from '../kit/stray-space.tsx';
+import { keyText } from '../keys/key-name.ts';
 import { mayHaveEtcdLocks } from './etcd-lock.tsx';
 import { Holder } from './holder.tsx';
 import type { LeaseChange } from './lease-change.ts';
@@ -62,6 +64,10 @@ export function LockSearch({ name, onChange }: LockProps): JSX.Element {
     event.preventDefault();
     location.hash = linkTo(['locks'], { lock: typed.value });
   };
+  const trim = (trimmed: string): void => {
+    if (name === typed.value) replaceRoute(['locks'], { lock: trimmed });
+    typed.value = trimmed;
+  };
   return (
     <section aria-labelledby="locks-locks">
       <h2 id="locks-locks">{text.title}</h2>
@@ -75,6 +81,7 @@ export function LockSearch({ name, onChange }: LockProps): JSX.Element {
         />
         <button type="submit">{text.find}</button>
       </form>
+      <StraySpace typed={typed.value} onTrim={trim} />
       {name !== '' && <OneLock key={name} name={name} onChange={onChange} />}
       <LockList prefix={typed.value} />
       {mayHaveEtcdLocks.value && <p class="fine">{text.etcd}</p>}
@@ -104,7 +111,7 @@ function OneLock({ name, onChange }: LockProps): JSX.Element {
   return (
     <div class="card locks-lock">
       <h3 ref={heading} tabIndex={-1} aria-live="polite">
-        <span class="mono">{name}</span>{' '}
+        <span class="mono">{keyText(name)}</span>{' '}
         {isKnown && (
           <span class={lock === undefined ? 'badge good' : 'badge info'}>
             {lock === undefined ? text.free : text.held}

@@ -13,6 +13,7 @@ import { may } from '../kit/access.ts';
 import { useAction } from '../kit/action.ts';
 import { ChangeForm } from '../kit/change-form.tsx';
 import { send } from '../kit/connection.ts';
+import { NoteField, noteOf } from '../kit/note-field.tsx';
 import type { Right } from '../kit/rules.ts';
 import { Screen } from '../kit/screen.tsx';
 import { TtlField } from '../kit/ttl-field.tsx';
@@ -21,7 +22,10 @@ import { type ChangeResult, type LeaseChange, requestOf, wordsOf } from './lease
 import { LeaseList } from './lease-list.tsx';
 import { LockSearch } from './lock-search.tsx';
 
-const TEXT = texts({ title: 'Locks and leases' }, { title: '锁与租约' });
+const TEXT = texts(
+  { title: 'Locks and leases', note: 'Say why. The history of the deleted keys keeps it.' },
+  { title: '锁与租约', note: '写明原因。备注会记入被删除的键的历史。' },
+);
 
 const READ_LOCKS: Right = { allow: 'read', part: 'locks' };
 const READ_LEASES: Right = { allow: 'read', part: 'ownLeases' };
@@ -75,19 +79,24 @@ function LeaseDialog({ change, onClose, onDone }: LeaseDialogProps): JSX.Element
   const { type } = change;
   const action = useAction();
   const ttl = useSignal('60s');
+  const note = useSignal('');
+  const isEnding = type === 'end' || type === 'release';
   const duration = apiDuration(ttl.value);
   return (
     <Dialog title={title} onClose={onClose}>
       <ChangeForm
-        request={duration === undefined ? undefined : requestOf(change, duration)}
+        request={
+          duration === undefined ? undefined : requestOf(change, duration, noteOf(note.value))
+        }
         action={action}
         button={title}
-        isDangerous={type === 'end' || type === 'release'}
+        isDangerous={isEnding}
         onSubmit={async (request) => onDone({ change, result: await send(request) })}
         onCancel={onClose}
       >
         {(type === 'grant' || type === 'acquire') && <TtlField ttl={ttl} isRequired isFirst />}
         <p>{effect}</p>
+        {isEnding && <NoteField note={note} hint={TEXT.value.note} />}
       </ChangeForm>
     </Dialog>
   );
