@@ -7,14 +7,16 @@ export function idOf(name: string): number {
   return Number(name.slice(1));
 }
 
+function voter(id: number): Member {
+  const incarnation = String(id).padStart(32, '0');
+  return { id, incarnation, role: 'voter', peerUrl: `R${id}`, clientUrl: '' };
+}
+
 export function firstMembership({ actors, hasNewcomer }: Setting): Membership {
-  const members = actors.map((name, index): Member => {
-    const id = idOf(name);
-    const member = { id, incarnation: String(id).padStart(32, '0'), clientUrl: '', peerUrl: name };
-    const [first = name] = actors;
-    return hasNewcomer === true && index === actors.length - 1
-      ? { ...member, role: 'joining', replaces: idOf(first) }
-      : { ...member, role: 'voter' };
+  const [first = 0, ...others] = actors.map(idOf);
+  const newcomer = hasNewcomer === true ? others.at(-1) : undefined;
+  const members = [first, ...others].map((id): Member => {
+    return id === newcomer ? { ...voter(id), role: 'joining', replaces: first } : voter(id);
   });
   const voters = members.filter(({ role }) => role === 'voter');
   return { clusterId: '0'.repeat(32), epoch: 1, members, quorums: majorities(voters.length) };
@@ -24,9 +26,7 @@ export function firstMembership({ actors, hasNewcomer }: Setting): Membership {
 export function nextMembership(membership: Membership): Membership | undefined {
   const leaving = membership.members.find(({ role }) => role === 'joining')?.replaces;
   if (leaving === undefined) return undefined;
-  const members = membership.members
-    .filter(({ id }) => id !== leaving)
-    .map(({ replaces: _, ...member }): Member => ({ ...member, role: 'voter' }));
+  const members = membership.members.filter(({ id }) => id !== leaving).map(({ id }) => voter(id));
   return { ...membership, epoch: membership.epoch + 1, members };
 }
 

@@ -29,6 +29,10 @@ function standingsIn({ tables }: Scene): unknown[] {
   return tables.map(({ office }) => office?.standing);
 }
 
+function durableIn({ tables }: Scene): unknown[] {
+  return tables.map(({ rows }) => rows.filter((row) => row.isDurable).map(({ value }) => value));
+}
+
 /** Continues a scenario from where its drawing starts. Each number picks a possible action. */
 function wander(name: string, picks: readonly number[], never: readonly Action['type'][]): Scene {
   const { actions, setting } = scenarioNamed(name);
@@ -114,10 +118,8 @@ describe('a change of the members', () => {
 
   it('survives a restart', () => {
     const stop = scenarioNamed('stop');
-    const durable = ({ tables }: Scene) =>
-      tables.map(({ rows }) => rows.filter((row) => row.isDurable).map(({ value }) => value));
     const crashes = stop.setting.actors.map((who): Action => ({ type: 'crash', who }));
-    expect(durable(endOf(stop, ...crashes))).toEqual(durable(endOf(stop)));
+    expect(durableIn(endOf(stop, ...crashes))).toEqual(durableIn(endOf(stop)));
   });
 });
 
