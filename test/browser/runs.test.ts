@@ -56,13 +56,33 @@ describe.skipIf(!hasBrowser)('the sample', () => {
     expect(await view.faults()).toEqual([]);
   });
 
+  test('jumps to its elections, and is searched in the language on the screen', async () => {
+    const view = await page().open('runs', PHONE);
+    const { tab } = view;
+    await view.press('观看示例');
+    await press(view, '下一次选举');
+    expect(await sentence(view)).toBe('R1 赢得选举，以编号 3.1 担任领导者。');
+    expect(await tab.locator('.lanes [aria-current]').textContent()).toContain('★');
+    expect((await tab.locator('.runs-elections').getAttribute('d'))?.match(/M/g)).toHaveLength(2);
+    await press(view, '上一次选举');
+    await tab.getByRole('searchbox').fill('选举 ');
+    await view.sees('显示 2 步');
+    await view.shoot('runs-elections');
+    await tab.setViewportSize({ width: 1280, height: 900 });
+    await view.press('English');
+    await view.sees(/^0 of/);
+    await tab.getByRole('searchbox').fill('wins the election ');
+    await view.sees(/^2 of/);
+    expect(await view.faults()).toEqual([]);
+  });
+
   test('plays from a file, pauses, and ends with another leader', async () => {
     const course = pathToFileURL('dist/ui/learn.html').href;
     const view = await openView(page().browser, `${course}#/runs`);
     await view.tab.emulateMedia({ reducedMotion: 'no-preference' });
     await view.press('Watch a sample');
-    await view.sees(/^R\d leads/);
-    await expect.poll(() => sentence(view), { timeout: 15_000 }).not.toContain('leads');
+    await view.sees(/^R\d wins the election/);
+    await expect.poll(() => sentence(view), { timeout: 15_000 }).not.toContain('wins');
     await press(view, 'Pause');
     await view.tab.getByRole('button', { name: 'Play' }).waitFor();
     await press(view, 'Next fault');
@@ -158,6 +178,8 @@ describe.skipIf(!hasBrowser)('a trace of the simulator', () => {
     expect(await stepText(view)).toContain('Step 20000,');
     expect((await rows(view)).length).toBeLessThan(110);
     await view.shoot('runs-long');
+    await view.tab.getByRole('searchbox').pressSequentially('wins the election');
+    await view.sees(/^[1-9]\d? of \d+ steps shown/);
   });
 
   test('leads to the violation of a planted bug', async () => {

@@ -1,4 +1,4 @@
-/** Navigation controls for a recorded run: step, jump to a fault or violation, or drag a slider. */
+/** Navigation controls for a recorded run: step, jump to a marked step, or drag a slider. */
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { positionIn } from '../app/count-input.ts';
@@ -14,6 +14,8 @@ const TEXT = texts(
     next: 'Next',
     previousFault: 'Previous fault',
     nextFault: 'Next fault',
+    previousElection: 'Previous election',
+    nextElection: 'Next election',
     violation: 'Go to the violation',
     nextViolation: 'Next violation',
     step: 'Step',
@@ -24,6 +26,8 @@ const TEXT = texts(
     next: '下一步',
     previousFault: '上一个故障',
     nextFault: '下一个故障',
+    previousElection: '上一次选举',
+    nextElection: '下一次选举',
     violation: '跳到出错处',
     nextViolation: '下一处错误',
     step: '步骤',
@@ -31,11 +35,11 @@ const TEXT = texts(
   },
 );
 
-/** Number of distinct positions for the fault and violation markers above the playback slider. */
+/** Number of distinct positions for the markers above the playback slider. */
 const MARK_PLACES = 500;
 
 export function Controls({ cursor }: CursorProps): JSX.Element {
-  const { faults, steps, violations } = cursor.recording;
+  const { elections, faults, steps, violations } = cursor.recording;
   const words = TEXT.value;
   const index = cursor.index.value;
   const shown = cursor.shown.value;
@@ -45,13 +49,18 @@ export function Controls({ cursor }: CursorProps): JSX.Element {
       {label}
     </button>
   );
+  const pair = (previous: string, next: string, targets: readonly number[]): JSX.Element => (
+    <div class="runs-pair">
+      {jump(previous, previousIn(targets, index))}
+      {jump(next, nextIn(targets, index))}
+    </div>
+  );
   return (
     <div class="row runs-controls">
       <Player cursor={cursor} />
-      {jump(words.back, previousIn(shown, index))}
-      {jump(words.next, nextIn(shown, index))}
-      {jump(words.previousFault, previousIn(faults, index))}
-      {jump(words.nextFault, nextIn(faults, index))}
+      {pair(words.back, words.next, shown)}
+      {pair(words.previousFault, words.nextFault, faults)}
+      {pair(words.previousElection, words.nextElection, elections)}
       {violations.length > 0 && (
         <button
           type="button"
@@ -82,19 +91,24 @@ export function Controls({ cursor }: CursorProps): JSX.Element {
   );
 }
 
-/** The position slider, with short markers for faults and long ones for violations. */
+/** The position slider, with short markers for faults, dots for elections, long ones for violations. */
 function Slider({ cursor }: CursorProps): JSX.Element {
-  const { faults, violations } = cursor.recording;
+  const { elections, faults, violations } = cursor.recording;
   const index = cursor.index.value;
   const shown = cursor.shown.value;
   const marks = useMemo(
-    () => ({ faults: marksOf(faults, shown, 1), violations: marksOf(violations, shown, 2) }),
-    [faults, shown, violations],
+    () => ({
+      faults: marksOf(faults, shown, '2v-1'),
+      elections: marksOf(elections, shown, '0v0'),
+      violations: marksOf(violations, shown, '2v-2'),
+    }),
+    [elections, faults, shown, violations],
   );
   return (
     <div class="runs-slider">
       <svg viewBox={`0 0 ${MARK_PLACES} 2`} preserveAspectRatio="none" aria-hidden="true">
         <path d={marks.faults} />
+        <path class="runs-elections" d={marks.elections} />
         <path class="runs-violations" d={marks.violations} />
       </svg>
       <input
@@ -114,10 +128,11 @@ function positionOf(shown: readonly number[], index: number): number {
   return Math.max(0, countUpTo(shown, index) - 1);
 }
 
-function marksOf(indexes: readonly number[], shown: readonly number[], height: number): string {
+/** `stroke` is the part of a marker's path that follows its x coordinate. */
+function marksOf(indexes: readonly number[], shown: readonly number[], stroke: string): string {
   const scale = MARK_PLACES / Math.max(1, shown.length - 1);
   const places = new Set(indexes.map((index) => Math.round(positionOf(shown, index) * scale)));
-  return [...places].map((x) => `M${x} 2v${-height}`).join('');
+  return [...places].map((x) => `M${x} ${stroke}`).join('');
 }
 
 /** Steps with the left and right arrow keys, unless the focused element needs them. */

@@ -52,13 +52,13 @@ export function excerptOf(
 }
 
 function drawn(step: Step, words: StepWords): DrawnEvent {
-  const { atMs, end, from, kind, note, on, phase, text } = step;
+  const { atMs, end, from, kind, note, on, phase, text, topic } = step;
   const sentence = words.sentence(step);
   // An arrow is labelled with its message, and the explanation goes beside the diagram.
   const label = from === undefined ? sentence : text;
   return {
     on,
-    text: kind === 'fault' ? `▲ ${label}` : label,
+    text: (kind === 'fault' ? '▲ ' : '') + (topic === 'elected' ? '★ ' : '') + label,
     time: timeText(atMs),
     facts: from !== undefined || kind === 'chosen' ? [sentence] : [],
     ...(from !== undefined && { from }),

@@ -1,9 +1,11 @@
 /** Filters the steps by text, by replica and by kind. */
 import type { JSX } from 'preact';
-import { texts } from '../app/language.ts';
+import { useLayoutEffect } from 'preact/hooks';
+import { language, texts } from '../app/language.ts';
 import type { CursorProps } from './cursor.ts';
 import type { Filter } from './filter.ts';
 import { EVERYONE, type Kind, KINDS } from './recording.ts';
+import { STEP_WORDS } from './step-words.ts';
 
 const TEXT = texts(
   {
@@ -13,6 +15,7 @@ const TEXT = texts(
     all: 'All',
     examples: { simulator: 'slot 5, a ballot, a key', torture: 'C3, a key, unknown' },
     count: (shown: number, all: number) => `${shown} of ${all} steps shown`,
+    searching: 'Searching…',
     kinds: {
       message: 'Messages',
       heartbeat: 'Heartbeats',
@@ -29,8 +32,9 @@ const TEXT = texts(
     search: '搜索',
     replica: '副本',
     all: '全部',
-    examples: { simulator: 'slot 5、提案编号或键', torture: 'C3、键或 unknown' },
+    examples: { simulator: '槽位 5、提案编号或键', torture: 'C3、键或 unknown' },
     count: (shown: number, all: number) => `共 ${all} 步，显示 ${shown} 步`,
+    searching: '正在搜索…',
     kinds: {
       message: '消息',
       heartbeat: '心跳',
@@ -48,6 +52,8 @@ export function FilterForm({ cursor }: CursorProps): JSX.Element {
   const { filter, recording, shown } = cursor;
   const { hidden, lane, search } = filter.value;
   const words = TEXT.value;
+  const stepWords = STEP_WORDS[language.value];
+  useLayoutEffect(() => cursor.search(stepWords), [cursor, filter.value, stepWords]);
   const change = (part: Partial<Filter>): void => {
     filter.value = { ...filter.value, ...part };
   };
@@ -79,7 +85,9 @@ export function FilterForm({ cursor }: CursorProps): JSX.Element {
         </select>
       </label>
       <span class="hint" role="status">
-        {words.count(shown.value.length, recording.steps.length)}
+        {cursor.isSearching.value
+          ? words.searching
+          : words.count(shown.value.length, recording.steps.length)}
       </span>
       <div>
         {KINDS.filter((kind) => recording.kinds.has(kind)).map((kind) => (

@@ -1,5 +1,7 @@
 /** Filters the steps of a recorded run, and searches the sorted list of matching indexes. */
 import { EVERYONE, type Kind, type Step } from './recording.ts';
+import { matcherOf } from './search.ts';
+import type { StepWords } from './step-words.ts';
 
 export interface Filter {
   readonly hidden: readonly Kind[];
@@ -10,31 +12,27 @@ export interface Filter {
 
 export const FIRST_FILTER: Filter = { hidden: ['heartbeat', 'status'], lane: EVERYONE, search: '' };
 
+/** Returns the indexes of the steps from `start` to before `end` that pass the filter. */
 export function shownSteps(
   steps: readonly Step[],
   { hidden, lane, search }: Filter,
+  words: StepWords,
+  [start, end]: readonly [start: number, end: number] = [0, steps.length],
 ): readonly number[] {
-  const pattern = patternOf(search.trim());
-  const isShown = ({ detail = '', from, kind, on, text }: Step): boolean => {
+  const matches = search.trim() === '' ? undefined : matcherOf(search, words);
+  const isShown = (step: Step): boolean => {
+    const { from, kind, on } = step;
     if (kind === 'violation') return true;
     if (hidden.includes(kind)) return false;
     if (lane !== EVERYONE && on !== EVERYONE && on !== lane && from !== lane) return false;
-    return pattern === undefined || pattern.test(text) || pattern.test(detail);
+    return matches === undefined || matches(step);
   };
   const shown: number[] = [];
-  steps.forEach((step, index) => {
-    if (isShown(step)) shown.push(index);
-  });
+  for (let index = start; index < end; index += 1) {
+    const step = steps[index];
+    if (step !== undefined && isShown(step)) shown.push(index);
+  }
   return shown;
-}
-
-/** Match whole numbers only, so that a search for `slot 5` does not find slot 50. */
-function patternOf(search: string): RegExp | undefined {
-  if (search === '') return undefined;
-  const literal = search.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`);
-  const start = /^\d/.test(search) ? String.raw`(?<!\d)` : '';
-  const end = /\d$/.test(search) ? String.raw`(?!\d)` : '';
-  return new RegExp(start + literal + end, 'i');
 }
 
 /** Counts the entries of a sorted array that are at most `index`, by binary search. */

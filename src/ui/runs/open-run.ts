@@ -49,10 +49,7 @@ export async function openSample(): Promise<void> {
   const cursor = new Cursor(await readTrace(new Blob([SAMPLE_RUN])));
   const prefersReducedMotion = matchMedia('(prefers-reduced-motion: reduce)').matches;
   // Skip the cluster's bootstrap, and start when the first leader is elected.
-  cursor.goTo(
-    cursor.recording.steps.findIndex(({ topic }) => topic === 'leader'),
-    !prefersReducedMotion,
-  );
+  cursor.goTo(cursor.recording.elections[0], !prefersReducedMotion);
   openRun.value = { cursor };
   attempt.value = undefined;
 }

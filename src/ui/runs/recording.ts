@@ -65,8 +65,9 @@ export interface Recording {
   /** The run's steps in order. Never empty. */
   readonly steps: readonly Step[];
   readonly kinds: ReadonlySet<Kind>;
-  /** Sorted indexes of the steps that are faults, and of those that are violations. */
+  /** Sorted indexes of the steps that are faults, won elections, and violations. */
   readonly faults: readonly number[];
+  readonly elections: readonly number[];
   readonly violations: readonly number[];
 }
 

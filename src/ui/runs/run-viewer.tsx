@@ -22,7 +22,8 @@ const TEXT = texts(
     sample: 'Sample: the leader crashes, and another takes over',
     passed: 'No violation',
     steps: 'The steps around the current one',
-    legend: 'C stands for all clients, and R for a replica. The left and right arrow keys step.',
+    legend:
+      'C stands for all clients, and R for a replica. ▲ marks a fault, and ★ an election. The left and right arrow keys step.',
   },
   {
     simulator: '模拟器',
@@ -32,7 +33,7 @@ const TEXT = texts(
     sample: '示例：领导者崩溃，另一个副本接任',
     passed: '所有检查均通过',
     steps: '当前步骤前后的事件',
-    legend: 'C 代表所有客户端，R 代表副本。按左右方向键可以逐步查看。',
+    legend: 'C 代表所有客户端，R 代表副本，▲ 标出故障，★ 标出选举。按左右方向键可以逐步查看。',
   },
 );
 

@@ -214,6 +214,10 @@ const SENTENCES: Readonly<Record<string, Sentence>> = {
     `${on} leads, with ballot ${ballot}`,
     `${on} 担任领导者，编号为 ${ballot}`,
   ],
+  elected: ({ ballot, on }) => [
+    `${on} wins the election, and leads with ballot ${ballot}`,
+    `${on} 赢得选举，以编号 ${ballot} 担任领导者`,
+  ],
   candidate: ({ on }) => [`${on} campaigns to become the leader`, `${on} 发起竞选`],
   follower: ({ on }) => [`${on} is a follower`, `${on} 现在是跟随者`],
   follows: ({ ballot, on }) => [

@@ -37,6 +37,7 @@ export class StepBuilder {
   readonly #steps: Step[] = [];
   readonly #kinds = new Set<Kind>();
   readonly #faults: number[] = [];
+  readonly #elections: number[] = [];
   readonly #violations: number[] = [];
   readonly #lanes = new Map<number, string>();
   /** Sent messages by number. A message can produce several steps, one per delivery or loss. */
@@ -115,6 +116,7 @@ export class StepBuilder {
       steps: this.#steps,
       kinds: this.#kinds,
       faults: this.#faults,
+      elections: this.#elections,
       violations: this.#violations,
     };
   }
@@ -173,7 +175,7 @@ export class StepBuilder {
         const role = textIn(event, 'role');
         const ballot = textIn(event, 'ballot');
         const topic = role === 'follower' ? followerTopic(text) : role;
-        return this.#add(
+        return this.#addRole(
           { kind: 'role', topic, ballot, on, text: `${role} ${ballot}`, detail: text },
           { role },
         );
@@ -253,10 +255,19 @@ export class StepBuilder {
       text: `${role} ${promised ?? ''}`,
       detail: `chosen up to ${chosen}, applied up to ${applied}`,
     };
-    this.#add(
+    this.#addRole(
       { kind: isSameRole ? 'status' : 'role', ...step },
       { life: 'up', role, promised, chosen, applied },
     );
+  }
+
+  /** A leader that reports again with the same ballot, as after a pause, has won no election. */
+  #addRole(step: NewStep, change: ReplicaState): void {
+    const before = this.#state.replicas[step.on];
+    const ledAlready = before?.role === 'leader' && before.promised === step.ballot;
+    if (change.role !== 'leader' || ledAlready) return this.#add(step, change);
+    this.#elections.push(this.#steps.length);
+    this.#add({ ...step, topic: 'elected' }, change);
   }
 
   #addFault(step: Omit<NewStep, 'kind'>, change?: ReplicaState): void {

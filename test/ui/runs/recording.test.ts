@@ -1,4 +1,6 @@
-import { describe, expect, test } from 'vitest';
+import { readFileSync } from 'node:fs';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { Cursor } from '../../../src/ui/runs/cursor.ts';
 import { excerptOf, stepsAround } from '../../../src/ui/runs/excerpt.ts';
 import { FIRST_FILTER, shownSteps } from '../../../src/ui/runs/filter.ts';
 import { STEP_WORDS } from '../../../src/ui/runs/step-words.ts';
@@ -93,13 +95,95 @@ describe('a trace', () => {
 });
 
 test.each([
-  [{ search: 'SLOT 5' }, [1, 4, 5]],
+  [{ search: 'SLOT 5' }, [1, 2, 4, 5]],
   [{ search: 'accept(' }, [1, 4, 5, 6]],
   [{ search: '键' }, [2, 5]],
+  [{ search: ' slot  5 ' }, [1, 2, 4, 5]],
+  [{ search: 'saves its vote' }, [2, 5]],
+  [{ search: 'election' }, [0, 5]],
+  [{ search: '0.0040 s' }, [3, 5]],
   [{ lane: 'R1' }, [0, 1, 4, 5, 6]],
   [{ hidden: ['message', 'fault'] as const }, [0, 2, 5]],
 ])('the filter %o leaves %j', async (filter, shown) => {
-  expect(shownSteps((await read(RUN)).steps, { ...FIRST_FILTER, ...filter })).toEqual(shown);
+  const { steps } = await read(RUN);
+  expect(shownSteps(steps, { ...FIRST_FILTER, ...filter }, STEP_WORDS.en)).toEqual(shown);
+});
+
+test.each([
+  ['崩溃', [3, 5]],
+  ['已停止', [3, 4, 5]],
+  ['槽位5', [1, 2, 4, 5]],
+  ['槽位 ５　', [1, 2, 4, 5]],
+  ['slot 50', [5, 6]],
+])('a search for %s in Chinese leaves %j', async (search, shown) => {
+  const { steps } = await read(RUN);
+  expect(shownSteps(steps, { ...FIRST_FILTER, search }, STEP_WORDS['zh-CN'])).toEqual(shown);
+});
+
+test.each(Object.entries(STEP_WORDS))('each text of a row finds it, in %s', async (_, words) => {
+  const recording = await read(readFileSync('src/ui/runs/sample-run.jsonl', 'utf8'));
+  const missed = recording.steps.flatMap((step, index) => {
+    const {
+      facts = [],
+      mark,
+      reason,
+      text,
+      time,
+    } = excerptOf(recording, [index], words).events.at(-1) ?? {};
+    return [
+      text?.replace(/^[▲★]/, ''),
+      reason?.replace(/\(→.*/, ''),
+      mark?.text,
+      time,
+      ...facts,
+    ].filter(
+      (search = '') =>
+        shownSteps([step], { ...FIRST_FILTER, hidden: [], search }, words).length === 0,
+    );
+  });
+  expect(missed).toEqual([]);
+});
+
+test('a long search lets other work run, and a newer one replaces it', async () => {
+  const cursor = new Cursor(
+    await read(fileOf(Array.from({ length: 12_000 }, (_, slot) => at(1, 'applied', { slot })))),
+  );
+  let nowMs = 0;
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += 100));
+  onTestFinished(() => clock.mockRestore());
+  const search = (text: string) => {
+    cursor.filter.value = { ...FIRST_FILTER, search: text };
+    return cursor.search(STEP_WORDS.en);
+  };
+  const abandon = search('slot 1');
+  abandon();
+  search('slot 11999');
+  expect(cursor.isSearching.value).toBe(true);
+  const results: (readonly number[])[] = [];
+  cursor.shown.subscribe((shown) => results.push(shown));
+  await expect.poll(() => cursor.isSearching.value).toBe(false);
+  expect(results.slice(1)).toEqual([[11_999]]);
+});
+
+test('an election is a new leader or a new ballot, and not a leader that reports again', async () => {
+  const status = (replica: number, role: string, promised: string) => ({
+    type: 'status',
+    replica,
+    role,
+    promised,
+    chosenUpTo: 0,
+    appliedUpTo: 0,
+  });
+  const events = [
+    status(1, 'leader', '1.1'),
+    status(1, 'leader', '1.1'),
+    { type: 'silent', replica: 1 },
+    status(1, 'leader', '1.1'),
+    status(2, 'follower', '1.1'),
+    status(2, 'leader', '2.2'),
+    status(2, 'leader', '3.2'),
+  ];
+  expect((await read(fileOf(events))).elections).toEqual([0, 5, 6]);
 });
 
 test('each step has a sentence, which says what became of a message', async () => {
@@ -129,7 +213,7 @@ test('the sentences cover what the simulator records, in both languages', async 
 
 test('the drawing shows that a replica is down, even without its crash', async () => {
   expect(excerptOf(await read(RUN), [0, 4], STEP_WORDS.en).events).toMatchObject([
-    { text: 'R1 leads, with ballot 1.1.' },
+    { text: '★ R1 wins the election, and leads with ballot 1.1.' },
     { on: 'R2', text: '(R2: down)', becomes: 'down' },
     { end: 'lost', reason: 'the receiver is down (→ R2)', sentAt: 0 },
   ]);

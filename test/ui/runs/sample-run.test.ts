@@ -8,6 +8,6 @@ const FILE = 'src/ui/runs/sample-run.jsonl';
 
 test('the web UI reads its sample run, which shows a change of leader', async () => {
   if (process.env['SYNOD_GOLDEN'] === 'write') writeFileSync(FILE, sampleRun());
-  const { steps } = await readTrace(new Blob([readFileSync(FILE, 'utf8')]));
-  expect(steps.filter(({ topic }) => topic === 'leader').length).toBeGreaterThan(1);
+  const { elections } = await readTrace(new Blob([readFileSync(FILE, 'utf8')]));
+  expect(elections.length).toBeGreaterThan(1);
 });
