@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import type { Scene } from '../../course/engine/run.ts';
+import { rivalsIn } from '../../course/livelock.ts';
 import { isLog } from './scene-drawing.ts';
 
 const TEXT = texts(
@@ -13,6 +14,8 @@ const TEXT = texts(
     slots: (slots: readonly number[]) => `Chosen slots: ${slots.join(', ')}.`,
     two: (first: string, second: string) => `Two values are chosen: '${first}' and '${second}'.`,
     inSlot: (slot: number) => ` Both are in slot ${slot}.`,
+    livelock: (who: readonly string[]) =>
+      `Livelock: ${new Intl.ListFormat('en-GB').format(who)} keep overtaking each other, so no ballot finishes phase 2.`,
     response: (text: string) => ` ${text}.`,
   },
   {
@@ -22,6 +25,7 @@ const TEXT = texts(
     slots: (slots) => `已被选定的槽位：${slots.join('、')}。`,
     two: (first, second) => `两个值都被选定了：'${first}' 和 '${second}'。`,
     inSlot: (slot) => `它们都在槽位 ${slot}。`,
+    livelock: (who) => `活锁：${who.join('、')} 不断互相超越，谁都走不完第二阶段。`,
     response: (text) => `${text}。`,
   },
 );
@@ -35,7 +39,7 @@ export function Verdict({ scene }: { readonly scene: Scene }): JSX.Element {
   );
 }
 
-function verdictOf(scene: Scene): {
+export function verdictOf(scene: Scene): {
   readonly kind: 'open' | 'chosen' | 'alarm';
   readonly text: string;
 } {
@@ -43,15 +47,17 @@ function verdictOf(scene: Scene): {
   const words = TEXT.value;
   const choices = moments.filter(({ chosen }) => chosen !== undefined);
   const value = choices[0]?.chosen ?? log.find(({ chosen }) => chosen !== undefined)?.chosen;
-  if (value === undefined) return { kind: 'open', text: words.nothing };
   const second = choices.find(({ isSecondValue }) => isSecondValue === true);
   if (second?.chosen !== undefined && second.firstValue !== undefined) {
     const where = second.slot === undefined ? '' : words.inSlot(second.slot);
     return { kind: 'alarm', text: words.two(second.firstValue, second.chosen) + where };
   }
+  const stale = moments.findLast(({ response }) => response?.isStale === true);
+  const rivals = stale === undefined ? rivalsIn(scene) : [];
+  if (rivals.length > 0) return { kind: 'alarm', text: words.livelock(rivals) };
+  if (value === undefined) return { kind: 'open', text: words.nothing };
   if (isLog(scene)) {
     const slots = log.filter(({ chosen }) => chosen !== undefined).map(({ slot }) => slot);
-    const stale = moments.findLast(({ response }) => response?.isStale === true);
     const { response } = stale ?? moments.at(-1) ?? {};
     const told = response === undefined ? '' : words.response(response.text);
     return { kind: stale === undefined ? 'chosen' : 'alarm', text: words.slots(slots) + told };

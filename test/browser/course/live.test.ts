@@ -121,7 +121,11 @@ describe.skipIf(!hasBrowser)('the living cluster', () => {
     await tab.getByLabel('One acceptor is a quorum').press('Space');
     await button(tab, 'Cut off the leader').press('Enter');
     await button(tab, 'Send a write').press('Enter');
-    await tab.clock.runFor(10_000);
-    expect(await sentence(tab)).toContain('Paxos is broken');
+    await tab.clock.runFor(2500);
+    expect(await sentence(tab)).not.toMatch(/majority|cannot/);
+    await tab.clock.runFor(7500);
+    expect(await sentence(tab)).toMatch(
+      /^Paxos is broken: both “\w+” and “\w+” are chosen in slot \d+/,
+    );
   });
 });

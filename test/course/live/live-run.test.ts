@@ -84,6 +84,47 @@ describe('a living cluster', () => {
     expect(newsAfter({ type: 'break', rule: 'majority' }).at(-1)).toBe('twoValues');
   });
 
+  test('does not say that writes are stuck while one vote chooses them', () => {
+    const oneVote = { type: 'break', rule: 'majority' } as const;
+    expect(newsAfter(oneVote)).not.toContain('cutOff');
+    expect(newsAfter(oneVote)).toContain('twoLeaders');
+    const alone = newsAfter(oneVote, ...crash('R2', 'R3', 'R4', 'R5'));
+    expect(alone).toContain('chosen');
+    expect(alone).not.toContain('noMajority');
+    expect(newsAfter(oneVote, ...crash('R1', 'R2', 'R3', 'R4', 'R5'))).toEqual(['allDown']);
+  });
+
+  test('says so if the running machines are a majority, but cannot reach each other', () => {
+    expect(newsAfter(...crash('R4', 'R5'))).toEqual(['split']);
+  });
+
+  test('tells of an election whose winner ignores earlier votes', () => {
+    expect(newsAfter({ type: 'break', rule: 'inherit' })).toContain('elected');
+  });
+
+  test('names the slot and both values of a violation', () => {
+    const run = new LiveRun('en');
+    run.perform(run.latestTick, [{ type: 'break', rule: 'majority' }, ...cutOff('R1')]);
+    const { first, slot, what } = run.frameAt(run.latestTick + 15 * SECOND).news;
+    const choices = run.moments.filter((moment) => moment.slot === slot);
+    expect(choices.map(({ chosen }) => chosen)).toEqual([first, what]);
+  });
+
+  test('names a livelock for as long as the user keeps each new leader from being heard', () => {
+    const run = new LiveRun('en');
+    let frame = run.frameAt(run.latestTick);
+    while (frame.news.kind !== 'livelock' && frame.tick < 60 * SECOND) {
+      const unheard = frame.inFlight.filter(({ text }) => /^(accept|heartbeat)\b/.test(text));
+      run.perform(
+        frame.tick,
+        unheard.map(({ id }) => ({ type: 'drop', message: id })),
+      );
+      frame = run.frameAt(frame.tick + 5);
+    }
+    expect(frame.news.kind).toBe('livelock');
+    expect(newsFor(run, 15)).toContain('chosen');
+  });
+
   test('forgets what came after a deed in the past', () => {
     const [changed, straight] = [new LiveRun('en'), new LiveRun('en')];
     const start = changed.latestTick;

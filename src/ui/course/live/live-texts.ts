@@ -1,44 +1,95 @@
 /** Captions and control labels for the live cluster simulation. */
+import type { Rule } from '../../../course/engine/run.ts';
 import type { News } from '../../../course/live/news.ts';
 import { texts } from '../../app/language.ts';
 
-export const NEWS = texts<Readonly<Record<News['kind'], (news: News) => string>>>(
+/** A caption must not claim what a broken rule has made untrue. */
+type Caption = (news: News, broken: readonly Rule[]) => string;
+
+const ENGLISH_LIST = new Intl.ListFormat('en-GB');
+
+export const NEWS = texts<Readonly<Record<News['kind'], Caption>>>(
   {
-    leads: ({ who }) => `${who} leads. Its heartbeats wind up the timers of the others.`,
+    leads: ({ who }) => `${who} leads. Its heartbeats wind up the timers of those that hear it.`,
     proposes: ({ what, who }) => `${who} asks the others to accept the write “${what}”.`,
-    chosen: ({ what }) => `A majority has accepted “${what}”, so it is chosen for ever.`,
+    chosen: ({ what, who }, broken) =>
+      broken.includes('majority')
+        ? `One vote is enough now, so ${who} has chosen “${what}” by itself.`
+        : `A majority has accepted “${what}”, so it is chosen${broken.length === 0 ? ' for ever' : ''}.`,
     leaderless: () => 'There is no leader. Without its heartbeats, the timers run down.',
     checks: ({ who }) =>
       `${who}’s timer has run out. It asks whether the others miss a leader too.`,
-    campaigns: ({ who }) => `${who} runs for leader, and needs the promises of a majority.`,
-    elected: ({ who }) =>
-      `${who} is the new leader, and takes over every write that may be chosen.`,
-    cutOff: ({ who }) => `${who} cannot reach a majority, so none of its writes can be chosen.`,
+    campaigns: ({ who }, broken) =>
+      `${who} runs for leader, and needs ${broken.includes('majority') ? 'only one promise' : 'the promises of a majority'}.`,
+    elected: ({ who }, broken) => {
+      if (broken.includes('majority')) return `${who} is the new leader, by its own vote alone.`;
+      if (broken.includes('inherit')) return `${who} is the new leader, and ignores earlier votes.`;
+      return `${who} is the new leader, and takes over every write that ${broken.length === 0 ? 'may be chosen' : 'the promises report'}.`;
+    },
+    twoLeaders: ({ rivals = [] }, broken) =>
+      broken.includes('majority')
+        ? `${ENGLISH_LIST.format(rivals)} lead at once, and each can choose writes by itself.`
+        : `${ENGLISH_LIST.format(rivals)} each think that they lead.`,
+    livelock: ({ rivals = [] }) =>
+      `Livelock: ${ENGLISH_LIST.format(rivals)} keep overtaking each other, so nothing is chosen.`,
+    cutOff: ({ who }) => `${who} cannot reach a majority, so it cannot get a write chosen.`,
+    split: () => 'No machine can reach a majority. Repair a link.',
     noMajority: () => 'Fewer than three machines run, and that is no majority. Restart one.',
-    crashed: ({ who }) => `${who} has crashed. The others are still a majority, and carry on.`,
-    restarted: ({ who }) => `${who} starts again from its disk, and catches up with the others.`,
+    allDown: () => 'All machines are down. Restart one.',
+    crashed: ({ who }, broken) =>
+      `${who} has crashed. ${broken.includes('majority') ? 'One vote is enough, so the leader carries on' : 'The others are still a majority, and carry on'}.`,
+    stopped: ({ who }) => `${who} has noticed that a rule is broken, and has stopped itself.`,
+    restarted: ({ who }, broken) =>
+      broken.includes('remember')
+        ? `${who} starts again, without the votes and promises that it did not save.`
+        : `${who} starts again from its disk, and catches up with the others.`,
     cut: ({ what, who }) => `The link between ${who} and ${what} is cut. Its messages get lost.`,
     healed: ({ what, who }) => `The link between ${who} and ${what} works again.`,
     dropped: ({ who }) => `A message from ${who} is lost. Whatever matters is sent again.`,
-    twoValues: ({ what }) =>
-      `Paxos is broken: “${what}” is chosen in a slot that had another value.`,
+    oneVote: () => 'One vote is a quorum now. What if the leader is cut off?',
+    mended: () => 'The rule holds again, but what happened without it is not undone.',
+    twoValues: ({ first, slot, what }) =>
+      `Paxos is broken: both “${first}” and “${what}” are chosen in slot ${slot}.`,
   },
   {
-    leads: ({ who }) => `${who} 是领导者，它的心跳不断重置其他机器的计时器。`,
+    leads: ({ who }) => `${who} 是领导者，收到它心跳的机器都会重置计时器。`,
     proposes: ({ what, who }) => `${who} 请其他机器接受写入“${what}”。`,
-    chosen: ({ what }) => `多数派接受了“${what}”，它就此被选定，永不改变。`,
+    chosen: ({ what, who }, broken) =>
+      broken.includes('majority')
+        ? `现在一票就够，${who} 独自选定了“${what}”。`
+        : `多数派接受了“${what}”，它就此被选定${broken.length === 0 ? '，永不改变' : ''}。`,
     leaderless: () => '现在没有领导者。收不到心跳，各机器的计时器就会走完。',
     checks: ({ who }) => `${who} 的计时器到点了，它先问问大家是否也联系不上领导者。`,
-    campaigns: ({ who }) => `${who} 发起竞选，需要得到多数派的承诺。`,
-    elected: ({ who }) => `${who} 当选新的领导者，并接手所有可能已被选定的写入。`,
-    cutOff: ({ who }) => `${who} 联系不上多数派，它的写入都无法被选定。`,
+    campaigns: ({ who }, broken) =>
+      `${who} 发起竞选，${broken.includes('majority') ? '只需要一个承诺' : '需要得到多数派的承诺'}。`,
+    elected: ({ who }, broken) => {
+      if (broken.includes('majority')) return `${who} 只凭自己的一票就当上了领导者。`;
+      if (broken.includes('inherit')) return `${who} 当选新的领导者，却不理会此前的投票。`;
+      return `${who} 当选新的领导者，并接手${broken.length === 0 ? '所有可能已被选定的' : '承诺里报告的所有'}写入。`;
+    },
+    twoLeaders: ({ rivals = [] }, broken) =>
+      broken.includes('majority')
+        ? `${rivals.join('、')} 同时担任领导者，各自都能独自选定写入。`
+        : `${rivals.join('、')} 都认为自己是领导者。`,
+    livelock: ({ rivals = [] }) => `活锁：${rivals.join('、')} 不断互相超越，什么都选不出来。`,
+    cutOff: ({ who }) => `${who} 联系不上多数派，无法让写入被选定。`,
+    split: () => '没有一台机器联系得上多数派。请修复一条链路。',
     noMajority: () => '运行中的机器不足三台，凑不成多数派。请重启一台。',
-    crashed: ({ who }) => `${who} 宕机了。其余机器仍是多数派，照常工作。`,
-    restarted: ({ who }) => `${who} 从磁盘恢复，正在追赶其他机器。`,
+    allDown: () => '所有机器都宕机了。请重启一台。',
+    crashed: ({ who }, broken) =>
+      `${who} 宕机了。${broken.includes('majority') ? '一票就够，领导者' : '其余机器仍是多数派，'}照常工作。`,
+    stopped: ({ who }) => `${who} 发现规则被破坏，自行停止了。`,
+    restarted: ({ who }, broken) =>
+      broken.includes('remember')
+        ? `${who} 重启了，没写入磁盘的投票和承诺都已忘记。`
+        : `${who} 从磁盘恢复，正在追赶其他机器。`,
     cut: ({ what, who }) => `${who} 与 ${what} 之间的链路断了，经过它的消息都会丢失。`,
     healed: ({ what, who }) => `${who} 与 ${what} 之间的链路恢复了。`,
     dropped: ({ who }) => `${who} 发出的一条消息丢了。要紧的消息会再发一次。`,
-    twoValues: ({ what }) => `Paxos 被破坏了：一个已有值的槽位又选定了“${what}”。`,
+    oneVote: () => '现在一票就算多数派。如果隔离领导者，会怎样？',
+    mended: () => '规则恢复了，但此前发生的事不会撤销。',
+    twoValues: ({ first, slot, what }) =>
+      `Paxos 被破坏了：槽位 ${slot} 既选定了“${first}”，又选定了“${what}”。`,
   },
 );
 

@@ -11,7 +11,15 @@ import { bothWays, LiveLanes, Ring } from './live-views.tsx';
 
 /** Captions that change too often to be announced by a screen reader. */
 const ROUTINE = new Set(['leads', 'proposes', 'chosen']);
-const ALARMS = new Set(['twoValues', 'noMajority', 'cutOff', 'leaderless']);
+const ALARMS = new Set([
+  'twoValues',
+  'livelock',
+  'allDown',
+  'noMajority',
+  'split',
+  'cutOff',
+  'leaderless',
+]);
 
 interface PartProps {
   readonly player: LivePlayer;
@@ -61,11 +69,10 @@ export function LivingCluster(
 
 function Sentence({ player }: PartProps): JSX.Element {
   const kind = useComputed(() => player.frame.value.news.kind).value;
-  const text = useComputed(() =>
-    player.isOver.value
-      ? TEXT.value.over
-      : NEWS.value[player.frame.value.news.kind](player.frame.value.news),
-  ).value;
+  const text = useComputed(() => {
+    const { broken, news } = player.frame.value;
+    return player.isOver.value ? TEXT.value.over : NEWS.value[news.kind](news, broken);
+  }).value;
   return (
     <p
       class={ALARMS.has(kind) ? 'live-sentence course-alarm' : 'live-sentence'}
