@@ -19,12 +19,12 @@ export const SHOWN_SLOTS = 6;
 const TRAVEL_TICKS = 10;
 const WRITE_EVERY_TICKS = 80;
 /** The first tick shown. By then a leader has been elected and one write is done. */
-const OPENING_TICK = 120;
+export const OPENING_TICK = 120;
 const MESSAGES =
   'prepare promise accept accepted rejected heartbeat heard checkCampaign campaignChecked fetch fetched';
 
 /** Configuration of the live simulation. Timeouts are long, so users can follow each message. */
-const SETTING: Setting = {
+export const SETTING: Setting = {
   actors: ['R1', 'R2', 'R3', 'R4', 'R5'],
   travelTicks: Object.fromEntries(MESSAGES.split(' ').map((type) => [type, TRAVEL_TICKS])),
   limits: { heartbeatTicks: 24, leaderTimeoutTicks: 45, retransmitTicks: 30 },
@@ -36,6 +36,11 @@ const SETTING: Setting = {
 
 /** A user action. `write` proposes a new one-letter command at every replica in the leader role. */
 export type Deed = Action | { readonly type: 'write' };
+
+export interface TimedDeed {
+  readonly tick: number;
+  readonly deed: Deed;
+}
 
 export interface Frame extends Pick<
   Scene,
@@ -50,16 +55,23 @@ export interface Frame extends Pick<
 export class LiveRun {
   #language: Language;
   #network: ReturnType<typeof networkAtStart>;
-  #deeds: readonly { readonly tick: number; readonly deed: Deed }[] = [];
+  #deeds: readonly TimedDeed[];
   #frames: readonly Frame[] = [];
   #tick = 0;
   #writes = 0;
   #writtenAt = 0;
 
-  constructor(language: Language) {
+  /** A shared run opens at `tick`, and repeats each of its `deeds` when that is due. */
+  constructor(language: Language, deeds: readonly TimedDeed[] = [], tick = OPENING_TICK) {
     this.#language = language;
-    this.#network = this.#replayTo(OPENING_TICK);
+    this.#deeds = deeds;
+    this.#network = this.#replayTo(Math.max(OPENING_TICK, tick - KEPT_TICKS));
     this.#keepFrame();
+    this.frameAt(tick);
+  }
+
+  get deeds(): readonly TimedDeed[] {
+    return this.#deeds;
   }
 
   get firstTick(): number {
@@ -109,10 +121,7 @@ export class LiveRun {
     this.#writes = 0;
     this.#writtenAt = -WRITE_EVERY_TICKS / 2;
     this.#apply({ type: 'campaign', who: 'R1' });
-    while (this.#tick < tick) {
-      this.#advance();
-      for (const done of this.#deeds) if (done.tick === this.#tick) this.#apply(done.deed);
-    }
+    while (this.#tick < tick) this.#advance();
     return this.#network;
   }
 
@@ -120,6 +129,7 @@ export class LiveRun {
     this.#tick += 1;
     this.#apply({ type: 'wait' });
     if (this.#tick - this.#writtenAt >= WRITE_EVERY_TICKS) this.#apply({ type: 'write' });
+    for (const { deed, tick } of this.#deeds) if (tick === this.#tick) this.#apply(deed);
   }
 
   #apply(deed: Deed): void {

@@ -1,17 +1,20 @@
 /**
  * Encodes a scenario position in the URL: `#/learn/many?step=7`, plus `&play=…` once the user has
- * acted. The `play` parameter comes last, so that its checksum detects a truncated URL.
+ * acted. The `play` parameter comes last, so that its checksum detects a truncated URL. A run of
+ * the live cluster has `?tick=…&live=…` instead.
  */
 import { decodeRun, encodeRun, encodeSetting, type Decoded } from '../../course/engine/link.ts';
 import { sceneAfter } from '../../course/engine/scene.ts';
 import type { Scenario } from '../../course/engine/scenario.ts';
 import { CATALOGUE } from '../../course/catalogue.ts';
+import { type LiveStory, openLiveQuery } from '../../course/live/live-link.ts';
 import { actionsOf, isTooLong, MAX_STEPS, MAX_TICKS, movedTo, type Timeline } from './timeline.ts';
 
 type Problem = Extract<Decoded, { type: 'problem' }>;
 
 export type Opening =
   | { readonly type: 'story'; readonly scenario: Scenario; readonly timeline: Timeline }
+  | LiveStory
   | Problem;
 
 export function queryOf({ setting }: Scenario, timeline: Timeline): Record<string, string> {
@@ -25,6 +28,7 @@ export function openAddress(name: string, query: URLSearchParams): Opening {
   if (scenario === undefined) {
     return problem(`There is no scenario called "${name}".`, `没有名为“${name}”的场景。`);
   }
+  if (query.has('tick') || query.has('live')) return openLiveQuery(query);
   const text = query.get('play');
   const own = text === null ? undefined : runOf(scenario, text);
   if (own?.type === 'problem') return own;

@@ -25,7 +25,8 @@ export function Course(): JSX.Element {
   useFocusAt(here);
   if (opening === undefined) return <Lesson />;
   const isLive = here.query.size === 0 && BY_HAND.some(({ name }) => name === here.path[1]);
-  if (isLive) return <Sandbox />;
+  if (isLive) return <Sandbox key={here} />;
+  if (opening.type === 'live') return <Sandbox key={here} story={opening} />;
   if (opening.type === 'story') {
     return <ScenarioPage key={here} scenario={opening.scenario} start={opening.timeline} />;
   }

@@ -1,12 +1,14 @@
 /** The full player page for a scenario: diagrams, state tables, explanations and actions. */
 import { useComputed } from '@preact/signals';
 import type { JSX } from 'preact';
-import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect } from 'preact/hooks';
 import { language, texts } from '../app/language.ts';
 import { linkTo } from '../app/route.ts';
 import { Lanes } from '../diagram/lanes.tsx';
 import type { Scenario } from '../../course/engine/scenario.ts';
 import { ActionPanel } from './actions/action-panel.tsx';
+import { LastResult } from './actions/last-result.tsx';
+import { useAddressBar } from './address-bar.ts';
 import { CATALOGUE } from '../../course/catalogue.ts';
 import { Controls, stepByKey } from './controls.tsx';
 import { Explanation } from './explanation.tsx';
@@ -14,7 +16,7 @@ import { MessageDelays } from './figures/message-delays.tsx';
 import { LogGrid } from './log-grid.tsx';
 import { type Player, usePlayer } from './player.ts';
 import { drawingOf, isLog, markOf } from './scene-drawing.ts';
-import { Share } from './share.tsx';
+import { Share, type Shared } from './share.tsx';
 import { StateMachines } from './state-machines.tsx';
 import { StateTables } from './state-tables.tsx';
 import { StepPicture } from './step-picture.tsx';
@@ -51,15 +53,12 @@ const TEXT = texts(
   },
 );
 
-/** Debounce delay for URL updates, so that scrubbing does not hit the browser's rate limit. */
-const ADDRESS_DELAY_MS = 150;
-
 export function ScenarioPage(props: {
   readonly scenario: Scenario;
   readonly start: Timeline;
 }): JSX.Element {
   const player = usePlayer(props.scenario, props.start);
-  useAddress(player);
+  useAddressBar(storyLink(props.scenario, player.timeline.value));
   useLayoutEffect(() => {
     const listener = (event: KeyboardEvent): void => stepByKey(player, event);
     addEventListener('keydown', listener);
@@ -79,7 +78,10 @@ export function ScenarioPage(props: {
               <strong>{TEXT.value.exercise}</strong> {exercise[language.value]}
             </p>
           )}
-          <ActionPanel player={player} />
+          <div>
+            <ActionPanel player={player} />
+            <LastResult player={player} />
+          </div>
           {scene.hasClient === true && <MessageDelays scene={scene} />}
           {isLog(scene) && <LogGrid scene={scene} />}
           {isLog(scene) && <StateMachines scene={scene} />}
@@ -96,6 +98,15 @@ function Heading({ player }: { readonly player: Player }): JSX.Element {
   const { scenario } = player;
   const words = TEXT.value;
   const next = CATALOGUE[CATALOGUE.indexOf(scenario) + 1];
+  const stop = (): Shared => {
+    player.isPlaying.value = false;
+    return {
+      name: scenario.name,
+      title: scenario.title[language.value],
+      link: storyLink(scenario, player.timeline.value),
+      drawing: drawingOf(player.scene.value),
+    };
+  };
   return (
     <header class="course-heading">
       <h1 tabIndex={-1}>{scenario.title[language.value]}</h1>
@@ -107,7 +118,7 @@ function Heading({ player }: { readonly player: Player }): JSX.Element {
             {words.next}
           </a>
         )}
-        <Share player={player} />
+        <Share stop={stop} />
       </div>
       <p>{scenario.sentence[language.value]}</p>
     </header>
@@ -175,20 +186,4 @@ function Milestones({ player }: { readonly player: Player }): JSX.Element | null
       ))}
     </div>
   );
-}
-
-/** Syncs the timeline to the URL. Bypasses the `route` signal, which would reopen the scenario. */
-function useAddress({ scenario, timeline }: Player): void {
-  const link = storyLink(scenario, timeline.value);
-  const written = useRef({ link, hash: location.hash });
-  useEffect(() => {
-    if (link === written.current.link) return undefined;
-    const timer = setTimeout(() => {
-      const hasLeft = location.hash !== written.current.hash;
-      if (hasLeft) return;
-      history.replaceState(null, '', link);
-      written.current = { link, hash: location.hash };
-    }, ADDRESS_DELAY_MS);
-    return () => clearTimeout(timer);
-  }, [link]);
 }

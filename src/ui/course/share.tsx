@@ -2,12 +2,10 @@
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { Dialog } from '../app/dialog.tsx';
-import { language, texts } from '../app/language.ts';
+import { texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
+import type { Drawing } from '../diagram/drawing.ts';
 import { svgFile } from '../diagram/svg-file.tsx';
-import type { Player } from './player.ts';
-import { drawingOf } from './scene-drawing.ts';
-import { storyLink } from './story-link.ts';
 
 const TEXT = texts(
   {
@@ -16,7 +14,10 @@ const TEXT = texts(
     copy: 'Copy the link',
     html: 'Download as HTML',
     svg: 'Download as SVG',
-    hint: 'The link holds everything that you did in this branch, and works for those who can open this address. The HTML file holds the same and the whole course, and needs no network. The SVG is the drawing up to this step.',
+    linkHint: 'The link holds what you did, and works for those who can open this address.',
+    localHint: 'This link points to your own computer. To other people, send the HTML file.',
+    filesHint:
+      'The HTML file holds what you did and the whole course, and needs no network. The SVG is the drawing at this step.',
     copied: 'The link is copied.',
     notCopied: 'The browser does not allow copying here. Select the link and copy it yourself.',
     notFetched: 'The replica did not send the file. Check that it is running, and try again.',
@@ -27,7 +28,9 @@ const TEXT = texts(
     copy: '复制链接',
     html: '下载 HTML',
     svg: '下载 SVG',
-    hint: '链接包含你在这个分支里的全部操作，能访问这个地址的人都能打开。HTML 文件还带有整个课程，无需联网。SVG 是画到这一步为止的图。',
+    linkHint: '链接包含你的操作，能访问这个地址的人都能打开。',
+    localHint: '这个链接指向你自己的电脑。要分享给别人，请发送 HTML 文件。',
+    filesHint: 'HTML 文件包含你的操作和整个课程，无需联网。SVG 是这一步的图。',
     copied: '链接已复制。',
     notCopied: '浏览器不允许在这里复制。请选中链接，手动复制。',
     notFetched: '没能从副本取得文件。请确认它正在运行，然后重试。',
@@ -36,37 +39,39 @@ const TEXT = texts(
 
 /** Lifetime of the blob URL. Some browsers read it only after the user has picked a folder. */
 const KEEP_DOWNLOAD_MS = 60_000;
+const LOOPBACK = /^(localhost|127\.[\d.]+|\[::1\])$/;
 
-export function Share({ player }: { readonly player: Player }): JSX.Element {
-  const isOpen = useSignal(false);
-  const open = (): void => {
-    player.isPlaying.value = false;
-    isOpen.value = true;
-  };
+export interface Shared {
+  /** Part of the names of the files. */
+  readonly name: string;
+  readonly title: string;
+  /** The route that opens the run at this moment. */
+  readonly link: string;
+  readonly drawing: Drawing;
+}
+
+/** `stop` halts the playback, and returns the run as it stands. */
+export function Share({ stop }: { readonly stop: () => Shared }): JSX.Element {
+  const shared = useSignal<Shared>();
   return (
     <div>
-      <button type="button" onClick={open}>
+      <button type="button" onClick={() => (shared.value = stop())}>
         {TEXT.value.share}
       </button>
-      {isOpen.value && (
-        <Dialog
-          title={TEXT.value.share}
-          onClose={() => {
-            isOpen.value = false;
-          }}
-        >
-          <Ways player={player} />
+      {shared.value !== undefined && (
+        <Dialog title={TEXT.value.share} onClose={() => (shared.value = undefined)}>
+          <Ways {...shared.value} />
         </Dialog>
       )}
     </div>
   );
 }
 
-function Ways({ player: { scenario, scene, timeline } }: { readonly player: Player }): JSX.Element {
+function Ways({ drawing, link, name, title }: Shared): JSX.Element {
   const words = TEXT.value;
   const outcome = useSignal<{ readonly tone: 'good' | 'bad'; readonly text: string }>();
-  const link = storyLink(scenario, timeline.value);
-  const { href } = new URL(link, location.href);
+  const { hostname, href, protocol } = new URL(link, location.href);
+  const isLocal = !protocol.startsWith('http') || LOOPBACK.test(hostname);
   const copy = async (): Promise<void> => {
     try {
       await navigator.clipboard.writeText(href);
@@ -78,33 +83,40 @@ function Ways({ player: { scenario, scene, timeline } }: { readonly player: Play
   const saveHtml = async (): Promise<void> => {
     outcome.value = undefined;
     try {
-      download(`paxos-${scenario.name}.html`, 'text/html', await htmlFile(link));
+      download(`paxos-${name}.html`, 'text/html', await htmlFile(link));
     } catch (error) {
       outcome.value = { tone: 'bad', text: `${words.notFetched} (${String(error)})` };
     }
   };
-  const saveSvg = (): void => {
-    const picture = svgFile(drawingOf(scene.value), scenario.title[language.value]);
-    download(`paxos-${scenario.name}.svg`, 'image/svg+xml', picture);
-  };
-  return (
-    <div class="stack">
+  const saveSvg = (): void =>
+    download(`paxos-${name}.svg`, 'image/svg+xml', svgFile(drawing, title));
+  const asLink = (
+    <>
       <label class="field">
         {words.link}
         <input readOnly value={href} onFocus={({ currentTarget }) => currentTarget.select()} />
       </label>
       <div class="row">
-        <button type="button" class="primary" onClick={() => void copy()}>
+        <button type="button" class={isLocal ? '' : 'primary'} onClick={() => void copy()}>
           {words.copy}
         </button>
-        <button type="button" onClick={() => void saveHtml()}>
+      </div>
+      <p class="hint">{isLocal ? words.localHint : words.linkHint}</p>
+    </>
+  );
+  return (
+    <div class="stack">
+      {!isLocal && asLink}
+      <div class="row">
+        <button type="button" class={isLocal ? 'primary' : ''} onClick={() => void saveHtml()}>
           {words.html}
         </button>
         <button type="button" onClick={saveSvg}>
           {words.svg}
         </button>
       </div>
-      <p class="hint">{words.hint}</p>
+      <p class="hint">{words.filesHint}</p>
+      {isLocal && asLink}
       {outcome.value !== undefined && (
         <Notice tone={outcome.value.tone}>{outcome.value.text}</Notice>
       )}

@@ -1,7 +1,7 @@
 /** The player of a scenario: its controls, its tables, and the reader's own actions. */
 import type { Locator, Page } from 'playwright-core';
 import { describe, expect, test } from 'vitest';
-import { hasBrowser, sharedPage } from '../support/page.ts';
+import { hasBrowser, PHONE, sharedPage } from '../support/page.ts';
 import { action, button, events, panel, stepToEnd, textOf } from './reader.ts';
 
 const page = sharedPage();
@@ -110,6 +110,41 @@ describe.skipIf(!hasBrowser)('the player', () => {
     await (await panel(tab, 'Clock')).getByRole('combobox').selectOption('random');
     await button(tab, 'Wait 10 ticks').click({ clickCount: 3 });
     expect(await textOf(tab, 'verdict')).toBe("'dog' is chosen. Learned by P2, L1, P1.");
+  });
+
+  test('names a livelock that the reader causes', async () => {
+    const { tab } = await page().open('learn/livelock?step=11');
+    expect(await textOf(tab, 'verdict')).toBe('Nothing is chosen yet.');
+    for (const who of ['P1', 'P1', 'P2', 'P2']) {
+      await action(tab, 'New ballot', who);
+      const messages = await panel(tab, 'Messages');
+      const prepares = button(messages.getByRole('group', { name: 'prepare(' }), 'Deliver');
+      while ((await prepares.count()) > 0) await prepares.first().click();
+    }
+    expect(await textOf(tab, 'verdict')).toMatch(/^Livelock: P1 and P2 /);
+    await stepToEnd(tab);
+    expect(await textOf(tab, 'verdict')).toContain('is chosen. Learned by');
+  });
+
+  test.each([
+    { look: PHONE, deliver: '送达' },
+    { look: { width: 375 }, deliver: 'Deliver' },
+  ])('shows the result of $deliver on the screen of a phone', async ({ deliver, look }) => {
+    const view = await page().open('learn/many?step=9', { ...look, height: 600 });
+    const { tab } = view;
+    const result = tab.locator('.course-result');
+    for (let count = 0; count < 4; count += 1) {
+      await tab.evaluate(`document.querySelector('.course-offer button').scrollIntoView(false)`);
+      await button(tab, deliver).first().click();
+      const { height = 0, y = -1 } = (await result.boundingBox()) ?? {};
+      expect(y).toBeGreaterThan(60);
+      expect(y + height).toBeLessThanOrEqual(601);
+      expect(await result.innerText()).toContain(
+        await tab.locator('.machines-caption').innerText(),
+      );
+      expect(await result.innerText()).toContain(await textOf(tab, 'verdict'));
+    }
+    expect(await view.faults()).toEqual([]);
   });
 
   test.each([

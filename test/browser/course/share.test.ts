@@ -8,7 +8,7 @@ import { pathToFileURL } from 'node:url';
 import type { Page } from 'playwright-core';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
-import { hasBrowser, openView, sharedPage } from '../support/page.ts';
+import { hasBrowser, openView, PHONE, sharedPage } from '../support/page.ts';
 import { action, button, events, textOf } from './reader.ts';
 
 const page = sharedPage();
@@ -47,6 +47,65 @@ describe.skipIf(!hasBrowser)('a story', () => {
     await other.tab.goto(link.slice(0, -7));
     expect(await other.tab.getByRole('alert').innerText()).toContain('missing or changed');
     expect(await other.faults()).toEqual([]);
+  });
+
+  test('of the sandbox is the same for a second person, and goes on in the same way', async () => {
+    const { tab } = await page().open('learn/sandbox');
+    await tab.clock.install({ time: 0 });
+    await tab.clock.pauseAt(3_600_000);
+    await tab.getByText('Break a rule', { exact: true }).click();
+    await tab.getByLabel('One acceptor is a quorum').check();
+    await button(tab, 'Cut off the leader').click();
+    await tab.clock.runFor(1000);
+    await button(tab, 'Send a write').click();
+    await tab.clock.runFor(1000);
+    await button(tab, 'Share').click();
+    const link = await tab.getByLabel('Link to this step').inputValue();
+    await tab.clock.runFor(1000);
+    await tab.waitForURL(({ href }) => href === link);
+    await button(tab, 'Close').click();
+
+    const other = await openView(page().browser, link);
+    const saved = await openView(page().browser, await download(tab, 'HTML'));
+    const stateOf = (one: Page) => one.locator('figure.live').textContent();
+    expect(await stateOf(other.tab)).toBe(await stateOf(tab));
+    expect(await stateOf(saved.tab)).toBe(await stateOf(tab));
+    await other.tab.clock.install({ time: 0 });
+    await other.tab.clock.pauseAt(3_600_000);
+    for (const one of [tab, other.tab]) {
+      await button(one, 'Play').click();
+      await one.clock.runFor(10_000);
+      await button(one, 'Pause').click();
+      await one.getByRole('slider').fill('330');
+      await button(one, 'Lanes').click();
+    }
+    expect(await stateOf(other.tab)).toContain('Paxos is broken');
+    expect(await stateOf(other.tab)).toBe(await stateOf(tab));
+
+    const phone = await openView(page().browser, other.tab.url(), PHONE);
+    await phone.shoot('sandbox-shared');
+    await phone.press('分享');
+    await phone.shoot('sandbox-share');
+    expect(await phone.faults()).toEqual([]);
+    await saved.tab.goto(link.slice(0, -7));
+    expect(await saved.tab.getByRole('alert').innerText()).toContain('missing or changed');
+  });
+
+  test('is offered as a file first if its link works only on this computer', async () => {
+    const file = pathToFileURL('dist/ui/learn.html').href;
+    const firstWay = async (tab: Page): Promise<string> => {
+      await button(tab, 'Share').click();
+      return tab.locator('dialog .stack :is(button, label)').first().innerText();
+    };
+    const view = await openView(page().browser, `${file}#/learn/single`);
+    expect(await firstWay(view.tab)).toBe('Download as HTML');
+    await view.sees('This link points to your own computer');
+    // The browser gets this page from the test, and sends no request.
+    await view.tab.route('http://course.test/**', (route) =>
+      route.fulfill({ path: 'dist/ui/learn.html' }),
+    );
+    await view.tab.goto('http://course.test/#/learn/single');
+    expect(await firstWay(view.tab)).toBe('Link to this step');
   });
 
   describe.each([

@@ -1,12 +1,15 @@
 /** Playback state and controls for the live cluster simulation. */
 import { batch, computed, signal, useSignalEffect } from '@preact/signals';
 import { useMemo } from 'preact/hooks';
+import { liveQueryOf, type LiveStory } from '../../../course/live/live-link.ts';
 import { type Deed, LAST_TICK, LiveRun, TICK_MS } from '../../../course/live/live-run.ts';
 import { language } from '../../app/language.ts';
+import { linkTo } from '../../app/route.ts';
 import { eachFrame, isStill } from '../motion.ts';
 
 /** Caps the time step per frame, so that a hidden tab or a slow phone does not jump ahead. */
 const LONGEST_FRAME_MS = 100;
+const PATH = ['learn', 'sandbox'];
 
 /** Formats a tick as elapsed time, such as `12.5 s`. */
 export function clockOf(tick: number): string {
@@ -22,7 +25,7 @@ export class LivePlayer {
   readonly isInView = signal(true);
   /** Incremented to notify subscribers when `run` changes, since `run` is not a signal. */
   readonly #changes = signal(0);
-  run = new LiveRun(language.peek());
+  run: LiveRun;
 
   readonly tick = computed(() => Math.floor(this.time.value));
   readonly frame = computed(() => {
@@ -33,8 +36,23 @@ export class LivePlayer {
   readonly isOver = computed(() => this.tick.value >= LAST_TICK);
   readonly isRunning = computed(() => this.state.value === 'running' && !this.isOver.value);
 
-  constructor() {
+  /** What the address bar holds. While the run plays, it stays at the user's last action. */
+  readonly address = computed(() => {
+    void this.#changes.value;
+    const last = this.run.deeds.at(-1);
+    if (last === undefined) return linkTo(PATH);
+    return this.linkAt(this.isRunning.value ? last.tick : this.tick.value);
+  });
+
+  /** A shared run waits at the moment that its link names. */
+  constructor(story?: LiveStory) {
+    this.run = new LiveRun(language.peek(), story?.deeds, story?.tick);
     this.time.value = this.run.latestTick;
+    if (story !== undefined) this.state.value = 'waiting';
+  }
+
+  linkAt(tick: number): string {
+    return linkTo(PATH, liveQueryOf({ deeds: this.run.deeds, tick }));
   }
 
   advance(elapsedMs: number): void {
@@ -72,8 +90,8 @@ export class LivePlayer {
   }
 }
 
-export function useLivePlayer(): LivePlayer {
-  const player = useMemo(() => new LivePlayer(), []);
+export function useLivePlayer(story?: LiveStory): LivePlayer {
+  const player = useMemo(() => new LivePlayer(story), []);
   useSignalEffect(() => {
     if (!player.isRunning.value || !player.isInView.value) return undefined;
     return eachFrame((elapsedMs) => {

@@ -2,6 +2,7 @@
 import { useComputed } from '@preact/signals';
 import type { JSX } from 'preact';
 import type { Deed } from '../../../course/live/live-run.ts';
+import type { Drawing } from '../../diagram/drawing.ts';
 import { Lanes } from '../../diagram/lanes.tsx';
 import type { Places } from '../../diagram/machine-places.ts';
 import { Machines, Packets } from '../../diagram/machines.tsx';
@@ -77,8 +78,14 @@ function Flying({ places, player }: ViewProps & { readonly places: Places }): JS
 }
 
 export function LiveLanes({ player }: ViewProps): JSX.Element {
-  const count = useComputed(() => player.frame.value.momentCount).value;
-  const { actors } = player.frame.peek();
+  // Subscribe to new events only: the frame changes on every tick.
+  void useComputed(() => player.frame.value.momentCount).value;
+  const drawing = recentDrawing(player);
+  return <Lanes {...drawing} label={TEXT.value.lanes} current={drawing.events.length - 1} />;
+}
+
+export function recentDrawing(player: LivePlayer): Drawing {
+  const { actors, momentCount: count } = player.frame.peek();
   const first = Math.max(0, count - SEARCHED_MOMENTS);
   const shown = player.run.moments
     .slice(first, count)
@@ -89,6 +96,5 @@ export function LiveLanes({ player }: ViewProps): JSX.Element {
     const sentAt = shown.findLastIndex(({ at }) => at <= (moment.sentAt ?? 0));
     return { ...moment, sentAt: sentAt < 0 ? row : sentAt };
   });
-  const drawing = drawingOf({ actors, moments, inFlight: [] }, ({ action }) => clockOf(action));
-  return <Lanes {...drawing} label={TEXT.value.lanes} current={moments.length - 1} />;
+  return drawingOf({ actors, moments, inFlight: [] }, ({ action }) => clockOf(action));
 }
