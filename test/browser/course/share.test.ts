@@ -28,6 +28,13 @@ async function download(tab: Page, format: 'HTML' | 'SVG'): Promise<string> {
   return pathToFileURL(file).href;
 }
 
+const stateOf = (one: Page) => one.locator('figure.live').textContent();
+
+const firstWay = async (tab: Page): Promise<string> => {
+  await button(tab, 'Share').click();
+  return tab.locator('dialog .stack :is(button, label)').first().innerText();
+};
+
 describe.skipIf(!hasBrowser)('a story', () => {
   test('is in its link and in the address, and a damaged link says so', async () => {
     const { tab } = await page().open('learn/many?step=9');
@@ -67,7 +74,6 @@ describe.skipIf(!hasBrowser)('a story', () => {
 
     const other = await openView(page().browser, link);
     const saved = await openView(page().browser, await download(tab, 'HTML'));
-    const stateOf = (one: Page) => one.locator('figure.live').textContent();
     expect(await stateOf(other.tab)).toBe(await stateOf(tab));
     expect(await stateOf(saved.tab)).toBe(await stateOf(tab));
     await other.tab.clock.install({ time: 0 });
@@ -93,10 +99,6 @@ describe.skipIf(!hasBrowser)('a story', () => {
 
   test('is offered as a file first if its link works only on this computer', async () => {
     const file = pathToFileURL('dist/ui/learn.html').href;
-    const firstWay = async (tab: Page): Promise<string> => {
-      await button(tab, 'Share').click();
-      return tab.locator('dialog .stack :is(button, label)').first().innerText();
-    };
     const view = await openView(page().browser, `${file}#/learn/single`);
     expect(await firstWay(view.tab)).toBe('Download as HTML');
     await view.sees('This link points to your own computer');

@@ -37,6 +37,15 @@ const accept = (message: number, slot: number) => ({
   body: { type: 'accept', ballot: '1.1', slot },
 });
 
+const status = (replica: number, role: string, promised: string) => ({
+  type: 'status',
+  replica,
+  role,
+  promised,
+  chosenUpTo: 0,
+  appliedUpTo: 0,
+});
+
 const RUN = fileOf([
   at(1, 'role', { role: 'leader', ballot: '1.1' }),
   accept(1, 5),
@@ -166,14 +175,6 @@ test('a long search lets other work run, and a newer one replaces it', async () 
 });
 
 test('an election is a new leader or a new ballot, and not a leader that reports again', async () => {
-  const status = (replica: number, role: string, promised: string) => ({
-    type: 'status',
-    replica,
-    role,
-    promised,
-    chosenUpTo: 0,
-    appliedUpTo: 0,
-  });
   const events = [
     status(1, 'leader', '1.1'),
     status(1, 'leader', '1.1'),
