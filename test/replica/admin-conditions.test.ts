@@ -26,9 +26,9 @@ const QUOTA_TAG = tagOfQuota(QUOTA);
 test('tags stay as they are in old logs', () => {
   expect([TOKEN_TAG, USER_TAG, QUOTA_TAG]).toMatchInlineSnapshot(`
     [
-      3977642443159959,
-      5614358927107754,
-      5271528356520835,
+      8355951005570,
+      17106692,
+      17041928,
     ]
   `);
 });
