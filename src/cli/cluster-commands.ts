@@ -1,6 +1,13 @@
 /** Declares the cluster commands, with their options and help. */
 import { type StrictCommand, StrictOption } from '../process/command-line/strict-command.ts';
-import { declare, runs, withNote, withIdentity, withoutCluster } from './command-tree.ts';
+import {
+  declare,
+  runs,
+  withMatch,
+  withNote,
+  withIdentity,
+  withoutCluster,
+} from './command-tree.ts';
 
 export function addClusterCommands(program: StrictCommand): void {
   const status = declare(program, {
@@ -420,13 +427,17 @@ function addAccessCommands(program: StrictCommand): void {
         'The rules that you give replace all others. Without any, the rules stay, and so does a rate that you leave out. With user:NAME, it changes the rate limits of an etcd user.',
       examples: [
         ['access change web --write keys:app/ --write locks:app/', ''],
+        ['access change web --read keys:app/ --if-match 4503599627370496', 'unless it has changed'],
         ['access change web --rate none', 'remove that limit'],
         ['access change user:ann --rate 50 --byte-rate 100KiB', ''],
       ],
     },
     '<name>',
   );
-  runs(withNote(withRules(change)), async () => (await import('./cluster/access.ts')).changeToken);
+  runs(
+    withNote(withMatch(withRules(change))),
+    async () => (await import('./cluster/access.ts')).changeToken,
+  );
   const renew = declare(
     access,
     {
@@ -441,7 +452,10 @@ function addAccessCommands(program: StrictCommand): void {
   )
     .option('--ttl <duration>', 'it expires after this time (default: its last TTL)')
     .option('--overlap <duration>', 'keep the old secret valid for this time');
-  runs(withNote(withOutput(renew)), async () => (await import('./cluster/access.ts')).renewToken);
+  runs(
+    withNote(withMatch(withOutput(renew))),
+    async () => (await import('./cluster/access.ts')).renewToken,
+  );
   const remove = declare(
     access,
     {
@@ -451,7 +465,7 @@ function addAccessCommands(program: StrictCommand): void {
     },
     '<name>',
   ).option('-y, --yes', 'skip the confirmation prompt');
-  runs(withNote(remove), async () => (await import('./cluster/access.ts')).removeToken);
+  runs(withNote(withMatch(remove)), async () => (await import('./cluster/access.ts')).removeToken);
   const on = declare(access, {
     usage: 'on',
     summary: 'require a token from every client',

@@ -113,6 +113,14 @@ export function withNote(command: StrictCommand): StrictCommand {
   return command.option('--note <text>', 'why you do this, for the history and the audit log');
 }
 
+export interface MatchOption {
+  readonly ifMatch?: string;
+}
+
+export function withMatch(command: StrictCommand): StrictCommand {
+  return command.option('--if-match <etag>', 'only if it still has this ETAG from the list');
+}
+
 export function withIdentity(command: StrictCommand): StrictCommand {
   return command.option(
     '--identity <file>',

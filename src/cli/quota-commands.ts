@@ -1,6 +1,6 @@
 /** Declares `synod quota`, with its options and help. */
 import type { StrictCommand } from '../process/command-line/strict-command.ts';
-import { declare, runs, withNote } from './command-tree.ts';
+import { declare, runs, withMatch, withNote } from './command-tree.ts';
 
 export function addQuotaCommands(program: StrictCommand): void {
   const quota = declare(program, {
@@ -33,8 +33,12 @@ export function addQuotaCommands(program: StrictCommand): void {
     '[prefix]',
   )
     .option('--keys <N>', 'limit on the number of keys, or none')
-    .option('--bytes <size>', 'limit on the size of keys and values, or none');
-  runs(withNote(withPrefix(set)), async () => (await import('./cluster/quota.ts')).setQuota);
+    .option('--bytes <size>', 'limit on the size of keys and values, or none')
+    .option('--if-absent', 'only if there is no such quota yet');
+  runs(
+    withNote(withMatch(withPrefix(set))),
+    async () => (await import('./cluster/quota.ts')).setQuota,
+  );
   const remove = declare(
     quota,
     {
@@ -44,7 +48,10 @@ export function addQuotaCommands(program: StrictCommand): void {
     },
     '[prefix]',
   ).aliases(['del', 'remove']);
-  runs(withNote(withPrefix(remove)), async () => (await import('./cluster/quota.ts')).deleteQuota);
+  runs(
+    withNote(withMatch(withPrefix(remove))),
+    async () => (await import('./cluster/quota.ts')).deleteQuota,
+  );
 }
 
 function withPrefix(command: StrictCommand): StrictCommand {

@@ -166,6 +166,8 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
     expect(await view.faults()).toEqual([]);
     await admin.quotas.set('mall/', { maxBytes: 4096 });
     await view.press('Save the limits');
+    await view.sees('Somebody has changed this quota');
+    await view.press('Save the limits');
     await view.sees('over the limit');
     expect((await admin.quotas.list()).quotas).toMatchObject([{ maxKeys: 3, maxBytes: 4096 }]);
 

@@ -81,7 +81,7 @@ async function expectQuotaCounts(
     if (!(error instanceof UnknownOutcome)) throw error;
   });
   for (const replica of replicas) {
-    expect(await connect(replica.clientUrl, { timeoutMs: LIMIT_MS }).quotas.list()).toEqual({
+    expect(await connect(replica.clientUrl, { timeoutMs: LIMIT_MS }).quotas.list()).toMatchObject({
       quotas: [{ prefix: 'big/', ...limits, keys: MILLION, bytes: 25 * MILLION }],
     });
   }

@@ -58,7 +58,7 @@ test('an expired token gets no hint to name its file, and no overlap', async () 
 test('own leases and rates are set and shown, for tokens and users', async () => {
   const { admin, replica, web } = await setUp('1d');
   await run(admin, changeToken, 'web', { write: ['leases:own'], byteRate: '1KiB' });
-  expect(await run(admin, access, '', {})).toMatch(/web\twrite leases:own\tany number\t.*\t1024\n/);
+  expect(await run(admin, access, '', {})).toMatch(/web\twrite leases:own\tany number\t.*\t1024\t/);
   expect(await run(web, access, '', {})).toMatch(/^7: .*"read access": "synod access self"/);
   const [name, rates] = ['user:a/b %', { rate: '5', byteRate: '2kB' }];
   expect(await run(admin, changeToken, name, rates)).toMatch(/^1: .*no user with this name/);
@@ -77,7 +77,7 @@ test('a change keeps what it does not name', async () => {
   const { admin } = await setUp('1d');
   const changed = async (options: RuleOptions): Promise<string> => {
     expect(await run(admin, changeToken, 'web', options)).toMatch(/^0: /);
-    return /^web\t(.*)/m.exec(await run(admin, access, '', {}))?.[1] ?? '';
+    return /^web\t(.*)\t\d+$/m.exec(await run(admin, access, '', {}))?.[1] ?? '';
   };
   expect(await changed({ rate: '50', byteRate: '2kB' })).toBe('read keys\t50\tin 1 d\t2000');
   expect(await changed({ write: ['keys:a/'] })).toBe('write keys:a/\t50\tin 1 d\t2000');

@@ -63,7 +63,7 @@ test('set needs a prefix and a limit, and warns of a limit below the usage', asy
   expect(await run(user, setQuota, 'a', { keys: '1', all: true })).toMatch(/^2: .*--all/);
   expect(await run(user, setQuota, 'a', {})).toMatch(/^2: .*needs a limit/);
   await store.put('a', '123');
-  expect(await run(user, setQuota, 'a', { bytes: '2' })).toContain('200%\nWarning');
+  expect(await run(user, setQuota, 'a', { bytes: '2' })).toMatch(/200%\t\d+\nWarning/);
 });
 
 test('set warns that * is not a wildcard', async () => {

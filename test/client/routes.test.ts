@@ -123,7 +123,7 @@ async function useAuth({ replica, store: { auth } }: StoreFixture): Promise<void
   expect(await auth.tokenDelete('web')).toMatchObject({ name: 'web' });
   replica.unapplied.push({ type: 'usersChange', change: { type: 'userAdd', user: 'ann' } });
   await auth.userSetRates('ann', { bytesPerSecond: 9 });
-  expect(await auth.userList()).toEqual({ users: [{ name: 'ann', bytesPerSecond: 9 }] });
+  expect(await auth.userList()).toMatchObject({ users: [{ name: 'ann', bytesPerSecond: 9 }] });
   expect(await auth.enable()).toMatchObject({ enabled: true });
   expect(await auth.disable()).toMatchObject({ enabled: false });
 }

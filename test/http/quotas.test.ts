@@ -25,7 +25,7 @@ test('quotas are listed by prefix, with the keys that were there before', async 
   await store.quotas.set(Uint8Array.of(0xff), NO_KEYS);
   await store.quotas.set('é/', { maxKeys: null, maxBytes: Number.MAX_SAFE_INTEGER });
   await store.quotas.set('', NO_KEYS);
-  expect((await store.quotas.list()).quotas).toEqual([
+  expect((await store.quotas.list()).quotas).toMatchObject([
     { prefix: '', ...NO_KEYS, keys: 1, bytes: 7 },
     { prefix: 'é/', maxKeys: null, maxBytes: Number.MAX_SAFE_INTEGER, keys: 1, bytes: 7 },
     { prefix64: '_w', ...NO_KEYS, keys: 0, bytes: 0 },

@@ -51,6 +51,10 @@ async function finishUpgrade(release: string, url: string): Promise<void> {
   const isLast = release === LAST_RELEASE.commit;
   expect(await settledLevel(url, headers)).toBe(isLast ? LAST_RELEASE.level : NEWEST_LEVEL);
   if (!isLast) return;
+  // The last release could not decode a condition on a quota.
+  const conditional = { method: 'DELETE', headers: { ...headers, 'If-Match': '*' } };
+  const refusal = await fetch(`${url}/v1/quotas?prefix=none/`, conditional);
+  expect(await refusal.json()).toMatchObject({ code: 'level_too_low' });
   expect((await fetch(`${url}/v1/cluster/level`, { method: 'POST', headers })).status).toBe(200);
 }
 

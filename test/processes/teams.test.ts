@@ -94,7 +94,7 @@ test('quotas and their usage are restored from a backup and from an archive', as
     await synod.output('restore', source, '--config', cluster.replica(1).plan.configFile);
     await cluster.start();
     const restored = connect(cluster.replica(1).clientUrl, PATIENT);
-    expect((await restored.quotas.list()).quotas).toEqual([
+    expect((await restored.quotas.list()).quotas).toMatchObject([
       { prefix: 'a/', maxKeys: 2, maxBytes: null, keys: 2, bytes: 13 },
       { prefix: 'b/', maxKeys: null, maxBytes: 10, keys: 1, bytes: 7 },
     ]);
@@ -149,7 +149,7 @@ test('the owner of a lease is restored from a backup and from an archive', async
 test('the commands of docs/guide/teams.md do what the page says', async () => {
   const { clientUrl } = (await startCluster({ replicas: 1 })).replica(1);
   const output = await runPage('teams', { SYNOD_ENDPOINTS: clientUrl }, 'docs/guide/teams.md');
-  expect(output).toContain('shop/\t0\tnone\t0\t104857600\t0%\nshop/carts/\t0\t2000');
+  expect(output).toMatch(/shop\/\t0\tnone\t0\t104857600\t0%\t\d+\nshop\/carts\/\t0\t2000/);
 });
 
 test('import and undo stop at a quota, say how far they got, and can be finished', async () => {

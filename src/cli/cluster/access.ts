@@ -3,9 +3,9 @@ import { existsSync, rmSync } from 'node:fs';
 import { durationMs } from '../../client/duration.ts';
 import {
   isPartialRefused,
-  type EtcdUser,
   type IssuedToken,
   type ListedToken,
+  type EtcdUser,
   type OwnRule,
   type Permissions,
   type Rates,
@@ -15,7 +15,7 @@ import {
 import { USER_MARK } from '../../kv/access/users.ts';
 import { messageOf } from '../../runtime/errors.ts';
 import { needWholeOutput } from '../../process/lost-output.ts';
-import type { Call } from '../command-tree.ts';
+import type { Call, MatchOption } from '../command-tree.ts';
 import { parseDuration, parseWhole, roundedDuration } from '../durations.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import type { Session } from '../session.ts';
@@ -27,21 +27,21 @@ export interface TokenFileOptions {
   /** The file to write the token to. Only its owner can read it. */
   readonly output?: string;
 }
-export interface RuleOptions {
+export interface RuleOptions extends MatchOption {
   readonly read?: readonly string[];
   readonly write?: readonly string[];
   readonly rate?: string;
   readonly byteRate?: string;
 }
-export interface ExpiryOptions {
+export interface ExpiryOptions extends MatchOption {
   readonly ttl?: string;
   readonly overlap?: string;
 }
-export interface RemoveOptions {
+export interface RemoveOptions extends MatchOption {
   readonly yes?: boolean;
 }
 
-const HEAD = ['TOKEN', 'MAY', 'REQUESTS/S', 'EXPIRES', 'BYTES/S'];
+const HEAD = ['TOKEN', 'MAY', 'REQUESTS/S', 'EXPIRES', 'BYTES/S', 'ETAG'];
 const USERS_HEAD = ['USER', 'REQUESTS/S', 'BYTES/S'];
 const UNLIMITED = 'any number';
 const NONE = 'none';
@@ -76,7 +76,10 @@ export async function listUsers({ session }: Call<object>): Promise<void> {
   if (session.isJson) return session.out.json(listed);
   if (listed.users.length === 0)
     return session.out.note('There are no users: "etcdctl user add" makes one.');
-  showUsers(session, listed.users);
+  session.out.table(
+    [...USERS_HEAD, 'ETAG'],
+    listed.users.map((user) => [...userRow(session, user), user.etag ?? '']),
+  );
 }
 
 export async function self({ session }: Call<object>): Promise<void> {
@@ -125,6 +128,7 @@ export async function addToken(
   const write = { undone: 'no token was created', check: CHECK };
   showToken(call, await session.write(write, ({ auth }, given) => auth.tokenAdd(token, given)));
   noteTtl(session, token.ttl);
+  noteWildcard(session, rules);
   if (token.ttl !== undefined && options.write?.includes('access') === true)
     session.out.note('Warning: this token can renew itself, and make tokens that never expire.');
 }
@@ -136,8 +140,11 @@ export async function changeToken({ args, options, session }: Call<RuleOptions>)
     throw new UsageError('say what to change:  --read, --write, --rate or --byte-rate');
   if (name.startsWith(USER_MARK)) return changeUser(session, name.slice(USER_MARK.length), options);
   const token = await session.write({ undone: 'not changed', check: CHECK }, ({ auth }, call) =>
-    auth.tokenUpdate(name, { rules, ...rates }, call).catch(explainOldServer),
+    auth
+      .tokenUpdate(name, { rules, ...rates }, { ...call, ifMatch: options.ifMatch })
+      .catch(explainOldServer),
   );
+  noteWildcard(session, rules);
   if (session.isJson) return session.out.json(token);
   session.out.fields(name, rulesIn(token));
 }
@@ -151,10 +158,10 @@ async function changeUser(session: Session, name: string, options: RuleOptions):
   const rates = ratesIn(options);
   const write = { undone: 'not changed', check: ['access', 'users'] };
   const user = await session.write(write, ({ auth }, call) =>
-    auth.userSetRates(name, rates, call).catch(explainOldServer),
+    auth.userSetRates(name, rates, { ...call, ifMatch: options.ifMatch }).catch(explainOldServer),
   );
   if (session.isJson) return session.out.json(user);
-  showUsers(session, [user]);
+  session.out.table(USERS_HEAD, [userRow(session, user)]);
 }
 
 function explainOldServer(error: unknown): never {
@@ -175,7 +182,7 @@ export async function renewToken(call: Call<ExpiryOptions & TokenFileOptions>): 
   // Read first: a token that renews itself may be refused afterwards.
   const before = session.isCurl ? undefined : await findToken(session, name);
   const issued = await session.write({ undone: 'not renewed', check: CHECK }, ({ auth }, given) =>
-    auth.tokenRenew(name, { ...given, ttl, overlap }),
+    auth.tokenRenew(name, { ...given, ttl, overlap, ifMatch: options.ifMatch }),
   );
   showToken(call, issued);
   noteTtl(session, ttl ?? before?.ttl);
@@ -190,7 +197,7 @@ export async function removeToken({ args, options, session }: Call<RemoveOptions
     options,
   );
   const result = await session.write({ undone: 'not removed', check: CHECK }, ({ auth }, call) =>
-    auth.tokenDelete(name, call),
+    auth.tokenDelete(name, { ...call, ifMatch: options.ifMatch }),
   );
   if (session.isJson) return session.out.json(result);
   session.out.line(`the token "${name}" was removed`);
@@ -231,6 +238,16 @@ async function findToken(session: Session, name: string): Promise<ListedToken | 
 
 function noteTtl({ out }: Session, ttl: string | undefined): void {
   if (ttl !== undefined) out.note(`The token expires in ${roundedDuration(ttl)}.`);
+}
+
+function noteWildcard({ out }: Session, rules: readonly Rule[] = []): void {
+  for (const { keys, locks } of rules) {
+    const prefix = keys ?? locks ?? '';
+    if (prefix.includes('*'))
+      out.note(
+        `Warning: * is not a wildcard, so the rule on ${prefix} covers only names that contain it. If you meant a pattern, give the text before the * with "synod access change".`,
+      );
+  }
 }
 
 function overlapSentence(overlap: string, { expired, remaining = overlap }: ListedToken): string {
@@ -299,12 +316,11 @@ function ratesIn({ byteRate, rate }: RuleOptions): RatesChange {
 
 function rowOf(session: Session, token: ListedToken): readonly string[] {
   const [requests, bytes] = rateTexts(session, token);
-  return [token.name, rulesIn(token), requests, expiryOf(token), bytes];
+  return [token.name, rulesIn(token), requests, expiryOf(token), bytes, token.etag ?? ''];
 }
 
-function showUsers(session: Session, users: readonly EtcdUser[]): void {
-  const rows = users.map((user) => [USER_MARK + user.name, ...rateTexts(session, user)]);
-  session.out.table(USERS_HEAD, rows);
+function userRow(session: Session, user: EtcdUser): readonly string[] {
+  return [USER_MARK + user.name, ...rateTexts(session, user)];
 }
 
 function rateTexts({ out }: Session, { bytesPerSecond, ratePerSecond }: Rates): [string, string] {

@@ -3,18 +3,19 @@ import { bytesOf, fromBase64 } from '../../client/bytes.ts';
 import type { Key } from '../../client/names.ts';
 import type { Quota, QuotaLimits } from '../../client/routes/quotas.ts';
 import { UsageError } from '../../process/exit-status.ts';
-import type { Call } from '../command-tree.ts';
+import type { Call, MatchOption } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { prefixArgument, type PrefixOptions, shownKey } from '../keys/key-argument.ts';
 import type { Session } from '../session.ts';
 import { limitText, parseSize } from '../sizes.ts';
 
-export interface LimitOptions extends PrefixOptions {
+export interface LimitOptions extends PrefixOptions, MatchOption {
+  readonly ifAbsent?: boolean;
   readonly keys?: string;
   readonly bytes?: string;
 }
 
-const HEAD = ['PREFIX', 'KEYS', 'MAX KEYS', 'BYTES', 'MAX BYTES', 'USED'];
+const HEAD = ['PREFIX', 'KEYS', 'MAX KEYS', 'BYTES', 'MAX BYTES', 'USED', 'ETAG'];
 const CHECK = ['quota'];
 const NONE = 'none';
 const ONLY_MEASURES =
@@ -33,8 +34,11 @@ export async function setQuota(command: Call<LimitOptions>): Promise<void> {
   const { session } = command;
   const prefix = prefixArgument(command.args[0], command.options);
   const limits = limitsOf(command.options);
+  const { ifAbsent, ifMatch } = command.options;
+  if (ifAbsent === true && ifMatch !== undefined)
+    throw new UsageError('--if-absent and --if-match cannot both hold: give one of them');
   const changed = await session.write({ undone: 'not set', check: CHECK }, ({ quotas }, call) =>
-    quotas.set(prefix, limits, call),
+    quotas.set(prefix, limits, { ...call, ifAbsent, ifMatch }),
   );
   // The quota is set, so a failure to read its usage must not fail the command.
   const quota = await quotaOn(session, prefix).catch(() => undefined);
@@ -47,11 +51,11 @@ export async function setQuota(command: Call<LimitOptions>): Promise<void> {
   if (command.args[0]?.includes('*') === true) session.out.note(NO_WILDCARD);
 }
 
-export async function deleteQuota(command: Call<PrefixOptions>): Promise<void> {
+export async function deleteQuota(command: Call<MatchOption & PrefixOptions>): Promise<void> {
   const { session } = command;
   const prefix = prefixArgument(command.args[0], command.options);
   const deleted = await session.write({ undone: 'not deleted', check: CHECK }, ({ quotas }, call) =>
-    quotas.delete(prefix, call),
+    quotas.delete(prefix, { ...call, ifMatch: command.options.ifMatch }),
   );
   if (session.isJson) return session.out.json(deleted);
   session.out.line('the quota was deleted; its keys stay');
@@ -75,7 +79,7 @@ async function quotaOn(session: Session, wanted: Key): Promise<Quota | undefined
 }
 
 function showQuotas({ out }: Session, quotas: readonly Quota[]): void {
-  const rows = quotas.map(({ bytes, keys, maxBytes, maxKeys, prefix, prefix64 }) => {
+  const rows = quotas.map(({ bytes, etag = '', keys, maxBytes, maxKeys, prefix, prefix64 }) => {
     const size = (count: number): string =>
       out.isTerminal ? limitText(count, maxBytes ?? 0) : `${count}`;
     return [
@@ -85,6 +89,7 @@ function showQuotas({ out }: Session, quotas: readonly Quota[]): void {
       size(bytes),
       maxBytes === null ? NONE : size(maxBytes),
       `${Math.max(percentOf(keys, maxKeys), percentOf(bytes, maxBytes))}%`,
+      etag,
     ];
   });
   out.table(HEAD, rows);

@@ -1,12 +1,19 @@
 /** `client.auth`: access control, and its tokens. */
 import { argument, fields, kind, options, TEXT, WHOLE } from '../arguments.ts';
-import type { NoteOptions } from '../authorship.ts';
 import { SynodError } from '../errors.ts';
 import { nameSegment } from '../names.ts';
-import { CALL, DURATION, FLAG, READ, type ReadOptions } from '../options.ts';
+import { CALL, DURATION, READ, type ReadOptions } from '../options.ts';
 import type { CallOptions, Request } from '../requests.ts';
+import {
+  ADMIN,
+  adminChange,
+  type AdminOptions,
+  MATCH,
+  type MatchOptions,
+  type Tagged,
+} from './admin-change.ts';
 import { LIMIT } from './quotas.ts';
-import { change, get, jsonBody, type Method, read, returning, route, type Traced } from './call.ts';
+import { get, type Method, read, returning, route, type Traced } from './call.ts';
 
 /**
  * An access rule: `allow` plus one field that names the resource. `keys` and `locks` are prefixes,
@@ -54,6 +61,8 @@ export interface EtcdUser extends Rates {
   readonly name: string;
 }
 
+export type ListedUser = EtcdUser & Tagged;
+
 export interface Token extends Permissions {
   readonly name: string;
 }
@@ -65,7 +74,7 @@ export interface NewToken extends Token {
   readonly declaredSecret?: string | undefined;
 }
 
-export interface ListedToken extends Token {
+export interface ListedToken extends Token, Tagged {
   readonly createdRevision: number;
   /** The token was created with `declaredSecret`, as by the Helm chart. */
   readonly declared?: true;
@@ -120,9 +129,7 @@ export interface IssuedToken extends AuthChanged {
   readonly token: string;
 }
 
-type AuthOptions = CallOptions & NoteOptions & { readonly trace?: boolean | undefined };
-
-interface RenewOptions extends AuthOptions {
+interface RenewOptions extends MatchOptions {
   /** The new secret expires after this time. By default, the token's last `ttl` starts again. */
   readonly ttl?: string | undefined;
   /** Older secrets stay valid for this time, unless they expire earlier. */
@@ -172,7 +179,9 @@ export type AuthMethods = {
    * Changes a token's rules or rate limits. What you leave out stays, and `null` removes a limit.
    *
    * @example
-   * await store.auth.tokenUpdate('web', { rules: [{ allow: 'read', keys: 'config/' }] });
+   * const web = (await store.auth.status()).tokens.find(({ name }) => name === 'web');
+   * const rules = [...(web?.rules ?? []), { allow: 'read', keys: 'config/' } as const];
+   * await store.auth.tokenUpdate('web', { rules }, { ifMatch: web?.etag });
    */
   readonly tokenUpdate: Method<typeof AUTH.tokenUpdate>;
   /**
@@ -210,7 +219,7 @@ const NAME = argument('the name', TEXT);
 const RULES = { rules: kind('an array', Array.isArray) };
 const RATE = { ratePerSecond: WHOLE, bytesPerSecond: WHOLE };
 const CHANGED_RATE = { ratePerSecond: LIMIT, bytesPerSecond: LIMIT };
-const CHANGE = options({ note: TEXT, trace: FLAG, ...CALL });
+const CHANGE = options(ADMIN);
 
 export const AUTH = {
   status: route(
@@ -221,68 +230,56 @@ export const AUTH = {
   self: route([options(CALL)], (options?: CallOptions) =>
     returning<OwnAccess>('rules', get('/v1/access/self', options)),
   ),
-  enable: route([CHANGE], (options?: AuthOptions) => turn(true, options)),
-  disable: route([CHANGE], (options?: AuthOptions) => turn(false, options)),
+  enable: route([CHANGE], (options?: AdminOptions) => turn(true, options)),
+  disable: route([CHANGE], (options?: AdminOptions) => turn(false, options)),
   tokenAdd: route(
     [fields({ name: TEXT, ...RULES }, { ...RATE, ttl: DURATION, declaredSecret: TEXT }), CHANGE],
-    (token: NewToken, options?: AuthOptions) =>
-      returning<IssuedToken>('token', { ...traced('POST', TOKENS, options), ...jsonBody(token) }),
+    (token: NewToken, options?: AdminOptions) =>
+      returning<IssuedToken>(
+        'token',
+        adminChange({ method: 'POST', path: TOKENS, json: token }, options),
+      ),
   ),
   tokenUpdate: route(
-    [NAME, fields({}, { ...RULES, ...CHANGED_RATE }), CHANGE],
-    (name: string, permissions: PermissionsChange, options?: AuthOptions) =>
-      returning<Token & AuthChanged>('rules', {
-        ...partial(tokenPath(name), options),
-        ...jsonBody(permissions),
-      }),
+    [NAME, fields({}, { ...RULES, ...CHANGED_RATE }), options(MATCH)],
+    (name: string, permissions: PermissionsChange, options?: MatchOptions) =>
+      returning<Token & AuthChanged>('rules', partial(tokenPath(name), permissions, options)),
   ),
   tokenRenew: route(
-    [NAME, options({ ttl: DURATION, overlap: DURATION, note: TEXT, trace: FLAG, ...CALL })],
-    (name: string, options?: RenewOptions) =>
-      returning<IssuedToken>('token', {
-        ...change('POST', `${tokenPath(name)}/renew`, options),
-        query: {
-          ttl: options?.ttl,
-          overlap: options?.overlap,
-          note: options?.note,
-          trace: options?.trace,
-        },
-      }),
+    [NAME, options({ ttl: DURATION, overlap: DURATION, ...MATCH })],
+    (name: string, options?: RenewOptions) => {
+      const path = `${tokenPath(name)}/renew`;
+      const query = { ttl: options?.ttl, overlap: options?.overlap };
+      return returning<IssuedToken>('token', adminChange({ method: 'POST', path, query }, options));
+    },
   ),
-  tokenDelete: route([NAME, CHANGE], (name: string, options?: AuthOptions) =>
-    returning<Omit<IssuedToken, 'token'>>('name', traced('DELETE', tokenPath(name), options)),
+  tokenDelete: route([NAME, options(MATCH)], (name: string, options?: MatchOptions) =>
+    returning<Omit<IssuedToken, 'token'>>(
+      'name',
+      adminChange({ method: 'DELETE', path: tokenPath(name) }, options),
+    ),
   ),
   userList: route([options(READ)], (options?: ReadOptions) =>
-    returning<{ readonly users: readonly EtcdUser[] }>('users', read(USERS, options)),
+    returning<{ readonly users: readonly ListedUser[] }>('users', read(USERS, options)),
   ),
   userSetRates: route(
-    [NAME, fields({}, CHANGED_RATE), CHANGE],
-    (name: string, rates: RatesChange, options?: AuthOptions) =>
-      returning<EtcdUser & AuthChanged>('name', {
-        ...partial(`${USERS}/${nameSegment('a user', name)}/rates`, options),
-        ...jsonBody(rates),
-      }),
+    [NAME, fields({}, CHANGED_RATE), options(MATCH)],
+    (name: string, rates: RatesChange, options?: MatchOptions) =>
+      returning<EtcdUser & AuthChanged>(
+        'name',
+        partial(`${USERS}/${nameSegment('a user', name)}/rates`, rates, options),
+      ),
   ),
 };
 
-function turn(enabled: boolean, options?: AuthOptions) {
-  const request = { ...traced('PUT', '/v1/access', options), ...jsonBody({ enabled }) };
+function turn(enabled: boolean, options?: AdminOptions) {
+  const request = adminChange({ method: 'PUT', path: '/v1/access', json: { enabled } }, options);
   return returning<AuthChanged & { readonly enabled: boolean }>('enabled', request);
 }
 
-function traced(method: string, path: string, options?: AuthOptions): Request {
-  return {
-    ...change(method, path, options),
-    query: { note: options?.note, trace: options?.trace },
-  };
-}
-
 /** A replica of 0.8.0 would remove the limits that are left out. It refuses `partial` instead. */
-function partial(path: string, options?: AuthOptions): Request {
-  return {
-    ...change('PUT', path, options),
-    query: { partial: true, note: options?.note, trace: options?.trace },
-  };
+function partial(path: string, json: object, options?: MatchOptions): Request {
+  return adminChange({ method: 'PUT', path, query: { partial: true }, json }, options);
 }
 
 export function isPartialRefused(error: unknown): boolean {

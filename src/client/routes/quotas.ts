@@ -1,11 +1,17 @@
 /** `client.quotas`: limits on the keys and bytes below a prefix. */
-import { argument, fields, KEY, kind, options, TEXT } from '../arguments.ts';
-import type { NoteOptions } from '../authorship.ts';
+import { argument, fields, KEY, kind, options } from '../arguments.ts';
 import { toBase64Url } from '../bytes.ts';
 import type { Key } from '../names.ts';
-import { CALL, FLAG, READ, type ReadOptions } from '../options.ts';
-import type { CallOptions, Request } from '../requests.ts';
-import { change, jsonBody, type Method, read, returning, route, type Traced } from './call.ts';
+import { FLAG, READ, type ReadOptions } from '../options.ts';
+import type { Request } from '../requests.ts';
+import {
+  type AbsentOptions,
+  adminChange,
+  MATCH,
+  type MatchOptions,
+  type Tagged,
+} from './admin-change.ts';
+import { type Method, read, returning, route, type Traced } from './call.ts';
 
 /** `null` means no limit. */
 export interface QuotaLimits {
@@ -22,7 +28,7 @@ interface QuotaPrefix {
 }
 
 /** A quota, with the keys and bytes that are in use. */
-export interface Quota extends QuotaPrefix, QuotaLimits {
+export interface Quota extends QuotaPrefix, QuotaLimits, Tagged {
   readonly keys: number;
   readonly bytes: number;
 }
@@ -30,8 +36,6 @@ export interface Quota extends QuotaPrefix, QuotaLimits {
 export interface QuotaChanged extends QuotaPrefix, Traced {
   readonly revision: number;
 }
-
-type ChangeOptions = CallOptions & NoteOptions & { readonly trace?: boolean | undefined };
 
 export type QuotasMethods = {
   /**
@@ -64,30 +68,35 @@ export const LIMIT = kind(
   'a whole number, or null for no limit',
   (value) => value === null || Number.isInteger(value),
 );
-const CHANGE = options({ note: TEXT, trace: FLAG, ...CALL });
 
 export const QUOTAS = {
   list: route([options(READ)], (options?: ReadOptions) =>
     returning<{ readonly quotas: readonly Quota[] }>('quotas', read(PATH, options)),
   ),
   set: route(
-    [PREFIX, fields({}, { maxKeys: LIMIT, maxBytes: LIMIT }), CHANGE],
-    (prefix: Key, limits: Partial<QuotaLimits>, options?: ChangeOptions) =>
-      returning<QuotaChanged & QuotaLimits>('revision', {
-        ...changeOf('PUT', prefix, options),
-        ...jsonBody(limits),
-      }),
+    [
+      PREFIX,
+      fields({}, { maxKeys: LIMIT, maxBytes: LIMIT }),
+      options({ ifAbsent: FLAG, ...MATCH }),
+    ],
+    (prefix: Key, limits: Partial<QuotaLimits>, options?: AbsentOptions) =>
+      returning<QuotaChanged & QuotaLimits>(
+        'revision',
+        adminChange({ method: 'PUT', ...targetOf(prefix), json: limits }, options),
+      ),
   ),
-  delete: route([PREFIX, CHANGE], (prefix: Key, options?: ChangeOptions) =>
-    returning<QuotaChanged>('revision', changeOf('DELETE', prefix, options)),
+  delete: route([PREFIX, options(MATCH)], (prefix: Key, options?: MatchOptions) =>
+    returning<QuotaChanged>(
+      'revision',
+      adminChange({ method: 'DELETE', ...targetOf(prefix) }, options),
+    ),
   ),
 };
 
-function changeOf(method: string, prefix: Key, options?: ChangeOptions): Request {
+function targetOf(prefix: Key): Pick<Request, 'path' | 'query'> {
   const isText = typeof prefix === 'string' || prefix.length === 0;
-  const named = isText ? { prefix: String(prefix) } : { prefix64: toBase64Url(prefix) };
   return {
-    ...change(method, PATH, options),
-    query: { ...named, note: options?.note, trace: options?.trace },
+    path: PATH,
+    query: isText ? { prefix: String(prefix) } : { prefix64: toBase64Url(prefix) },
   };
 }

@@ -8,7 +8,8 @@ import type { HttpExchange } from '../exchange.ts';
 import type { Problem } from '../problem.ts';
 import { readLatest } from '../request/consistency.ts';
 import { invalidJson } from '../request/strict-json.ts';
-import { whenApplied, write, type WriteOptions } from '../request/write.ts';
+import { whenApplied, type WriteOptions } from '../request/write.ts';
+import { writeIfMatching } from './admin-condition.ts';
 
 /** A user's rules come from its roles, and are empty here. */
 interface Grant extends Rates {
@@ -51,10 +52,12 @@ export function changeGrant(
     else exchange.respondJson(200, revision, `{${jsonOf(grant)},"revision":${revision}}`);
   };
   const replace = (grant: Grant): void =>
-    write(exchange, operationOf(grant), options, ({ revision }) => respond(grant, revision));
+    writeIfMatching(exchange, operationOf(grant), options, ({ revision }) =>
+      respond(grant, revision),
+    );
   if (keeps.length === 0) return replace(given);
   if (exchange.context.replica.status().level >= KEPT_FIELDS)
-    return write(exchange, operationOf({ ...given, keeps }), options, ({ revision }) =>
+    return writeIfMatching(exchange, operationOf({ ...given, keeps }), options, ({ revision }) =>
       whenApplied(exchange, revision, options, () => respond(find(), revision)),
     );
   // Below that level, an operation replaces everything, so it gets the values of the moment.

@@ -11,6 +11,7 @@ import { drawTokenText, isTokenText } from '../../api/access/token-text.ts';
 import { anyRules } from '../../api/caller.ts';
 import type { ReplicaApi } from '../../host/api.ts';
 import type { IssuedToken } from '../../kv/access/access-records.ts';
+import { tagOfToken, tagOfUser } from '../../kv/access/grant-tags.ts';
 import { GRANT_FIELDS } from '../../kv/access/kept-fields.ts';
 import type { Rates } from '../../kv/access/rates.ts';
 import {
@@ -24,6 +25,7 @@ import {
 import { MAX_USER_NAME_BYTES } from '../../kv/access/users.ts';
 import { compareKeys, isPrefix, type Key, keyFromText } from '../../kv/key.ts';
 import { notice } from '../../notices/notice.ts';
+import { CONDITION_HEADERS, CONDITION_PROBLEMS, writeIfMatching } from './admin-condition.ts';
 import { jsonExpiry, jsonRemaining, parseRenewal, RENEWAL_PARAMETERS } from './expiry-fields.ts';
 import { changeGrant } from './grant-change.ts';
 import { lacksRight } from './refusals.ts';
@@ -198,6 +200,7 @@ const CREATE_TOKEN = {
 const CHANGE_TOKEN = {
   ...change,
   id: 'changeToken',
+  headers: CONDITION_HEADERS,
   summary: 'Change what a token may do',
   description:
     'What is left out stays. Applies immediately, even to open watches and to writes that ' +
@@ -208,13 +211,14 @@ const CHANGE_TOKEN = {
   responses: {
     200: jsonResponse(changedTokenSchema, 'The token was changed.'),
   },
-  problems: [...CHANGE_PROBLEMS, ...JSON_PROBLEMS, 'token_not_found'],
+  problems: [...CHANGE_PROBLEMS, ...JSON_PROBLEMS, ...CONDITION_PROBLEMS, 'token_not_found'],
   example: { rest: 'ci', headers: JSON_TYPE, body: `{${RULES}}` },
 } as const satisfies RouteSpec;
 
 const RENEW_TOKEN = {
   ...change,
   id: 'renewToken',
+  headers: CONDITION_HEADERS,
   summary: "Rotate a token's secret",
   description:
     'The old secret stops working at once, or after `overlap`. The new one is returned only in ' +
@@ -224,13 +228,14 @@ const RENEW_TOKEN = {
   responses: {
     200: jsonResponse(issuedTokenSchema, 'The token with its new secret.'),
   },
-  problems: [...CHANGE_PROBLEMS, ...NO_BODY_PROBLEMS, 'token_not_found'],
+  problems: [...CHANGE_PROBLEMS, ...NO_BODY_PROBLEMS, ...CONDITION_PROBLEMS, 'token_not_found'],
   example: { rest: 'ci' },
 } as const satisfies RouteSpec;
 
 const DELETE_TOKEN = {
   ...change,
   id: 'deleteToken',
+  headers: CONDITION_HEADERS,
   summary: 'Revoke a token',
   description:
     'Ends its open watches and streams too. A write that is under way has no effect any more.',
@@ -238,7 +243,7 @@ const DELETE_TOKEN = {
   responses: {
     200: jsonResponse(deletedTokenSchema, 'The token is revoked.'),
   },
-  problems: [...CHANGE_PROBLEMS, ...NO_BODY_PROBLEMS, 'token_not_found'],
+  problems: [...CHANGE_PROBLEMS, ...NO_BODY_PROBLEMS, ...CONDITION_PROBLEMS, 'token_not_found'],
   example: { rest: 'ci' },
 } as const satisfies RouteSpec;
 
@@ -264,6 +269,7 @@ const USERS = {
 const USER_RATES = {
   ...change,
   id: 'setUserRates',
+  headers: CONDITION_HEADERS,
   summary: 'Change the rates of an etcd user',
   description: 'They apply on both ports, like those of a token.',
   query: GRANT_PARAMETERS,
@@ -272,7 +278,7 @@ const USER_RATES = {
   responses: {
     200: jsonResponse(changedUserSchema, 'The rates apply.'),
   },
-  problems: [...CHANGE_PROBLEMS, ...JSON_PROBLEMS, 'user_not_found'],
+  problems: [...CHANGE_PROBLEMS, ...JSON_PROBLEMS, ...CONDITION_PROBLEMS, 'user_not_found'],
   example: { rest: 'ann', headers: JSON_TYPE, body: '{"ratePerSecond":50,"bytesPerSecond":65536}' },
 } as const satisfies RouteSpec;
 
@@ -316,7 +322,7 @@ function* jsonTokens(
   for (const token of tokens.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     if (bytes >= maxBytes) return yield `],"next":"${cursorAt(token.name)}"`;
     const declared = token.isDeclared ? ',"declared":true' : '';
-    const json = `{"name":"${token.name}",${jsonGrant(token)}${declared},"createdRevision":${token.createdRevision}${jsonExpiry(replica, token)}}`;
+    const json = `{"name":"${token.name}",${jsonGrant(token)}${declared},"createdRevision":${token.createdRevision}${jsonExpiry(replica, token)},"etag":"${tagOfToken(token)}"}`;
     yield bytes === 0 ? json : `,${json}`;
     bytes += json.length;
   }
@@ -403,9 +409,14 @@ function serveRenewToken(exchange: HttpExchange): void {
   expectNoBody(exchange);
   const text = drawTokenText(name);
   const hash = hashOfToken(text);
-  write(exchange, { type: 'tokenRenew', name, hash, ...times }, options, ({ revision }) => {
-    exchange.respondJson(200, revision, jsonIssued(name, text, revision));
-  });
+  writeIfMatching(
+    exchange,
+    { type: 'tokenRenew', name, hash, ...times },
+    options,
+    ({ revision }) => {
+      exchange.respondJson(200, revision, jsonIssued(name, text, revision));
+    },
+  );
 }
 
 function serveDeleteToken(exchange: HttpExchange): void {
@@ -413,7 +424,7 @@ function serveDeleteToken(exchange: HttpExchange): void {
   const options = parseChange(exchange);
   if (redirectsToLeader(exchange)) return;
   expectNoBody(exchange);
-  write(exchange, { type: 'tokenDelete', name }, options, ({ revision }) => {
+  writeIfMatching(exchange, { type: 'tokenDelete', name }, options, ({ revision }) => {
     exchange.respondJson(200, revision, `{"name":"${name}","revision":${revision}}`);
   });
 }
@@ -428,7 +439,8 @@ function serveUsers(exchange: HttpExchange): void {
     readWith(exchange, options, (grant) => {
       const users = withCommas(
         [...replica.access().users].toSorted(([a], [b]) => compareKeys(a, b)),
-        ([name, user]) => `{"name":${jsonOfUtf8(name)}${jsonRates(user)}}`,
+        ([name, user]) =>
+          `{"name":${jsonOfUtf8(name)}${jsonRates(user)},"etag":"${tagOfUser(user)}"}`,
       );
       respondInPieces(
         exchange,

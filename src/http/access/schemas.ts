@@ -142,6 +142,11 @@ const remaining = durationText
   .optional()
   .describe('the time until the secret expires; absent if it never does');
 
+export const etag = z
+  .string()
+  .optional()
+  .describe('send it in quotes as `If-Match`, to change only what you have seen; absent in 0.8.0');
+
 const tokenShape = { name, rules: toldRules, ...RATES };
 
 export const accessSchema = z
@@ -151,6 +156,7 @@ export const accessSchema = z
       z.object({
         ...tokenShape,
         createdRevision: revision.describe('the revision that created the token'),
+        etag,
         declared: z
           .literal(true)
           .optional()
@@ -210,7 +216,7 @@ export const selfSchema = z
 const userShape = { name: z.string().describe('the name of the user'), ...RATES };
 
 export const usersSchema = z
-  .object({ users: z.array(z.object(userShape)) })
+  .object({ users: z.array(z.object({ ...userShape, etag })) })
   .describe("etcd's users with their rates, sorted by name.")
   .register(COMPONENTS, { id: 'Users' });
 

@@ -31,12 +31,12 @@ export const REQUEST_HEADERS = {
   },
   'If-Match': {
     description:
-      'Proceeds only if the key is at one of these revisions: a list of ETags, or `*` for any.',
+      'Proceeds only if the key is at one of these revisions: a list of ETags, or `*` for any. For a token, user or quota, name its `etag` in quotes.',
     schema: TEXT,
   },
   'If-None-Match': {
     description:
-      'Proceeds only if the key is at none of these revisions, or, with `*`, does not exist.',
+      'Proceeds only if the key is at none of these revisions, or, with `*`, does not exist. The same goes for a token, user or quota and its `etag`.',
     schema: TEXT,
   },
   'Last-Event-ID': {

@@ -1,9 +1,15 @@
 /** `/v1/quotas`: limits on the keys and bytes below a prefix, and their usage. */
 import type { FastifyInstance } from 'fastify';
+import { tagOfQuota } from '../../kv/access/grant-tags.ts';
 import { mayReadAccess, mayReadCluster, mayReadRange, type Rules } from '../../kv/access/rules.ts';
 import { rangeOfPrefix } from '../../kv/key-range.ts';
 import { compareKeys, type Key } from '../../kv/key.ts';
 import { MAX_QUOTA_PREFIX_BYTES } from '../../kv/quotas/quota.ts';
+import {
+  CONDITION_HEADERS,
+  CONDITION_PROBLEMS,
+  writeIfMatching,
+} from '../access/admin-condition.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { expectNoBody, readJson } from '../request/body.ts';
 import { consistencyHeaders, parseReadOptions, readWith } from '../request/consistency.ts';
@@ -12,7 +18,7 @@ import { redirectsToLeader } from '../request/prefer-header.ts';
 import { invalid, parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
 import { parseBound, RANGE_PARAMETERS } from '../request/range.ts';
 import { invalidJson } from '../request/strict-json.ts';
-import { parseWriteOptions, whenApplied, write, type WriteOptions } from '../request/write.ts';
+import { parseWriteOptions, whenApplied, type WriteOptions } from '../request/write.ts';
 import { respondInPieces, whenRoom } from '../response/backpressure.ts';
 import { withCommas } from '../response/json-pieces.ts';
 import {
@@ -46,7 +52,7 @@ const change = {
     prefix64: RANGE_PARAMETERS.prefix64,
     ...WRITE_PARAMETERS,
   },
-  headers: ['Prefer'],
+  headers: CONDITION_HEADERS,
 } as const;
 
 const CHANGE_PROBLEMS = [
@@ -54,7 +60,7 @@ const CHANGE_PROBLEMS = [
   ...UNSUPPORTED_CONDITION_PROBLEMS,
   ...NOT_DONE,
   ...OUTCOME_UNKNOWN,
-  'level_too_low',
+  ...CONDITION_PROBLEMS,
 ] as const;
 
 const LIST = {
@@ -119,7 +125,8 @@ function serveList(exchange: HttpExchange): void {
         .toSorted((a, b) => compareKeys(a.prefix, b.prefix));
       const items = withCommas(
         quotas,
-        (quota) => `{${jsonQuotaFields(quota)},"keys":${quota.keys},"bytes":${quota.bytes}}`,
+        (quota) =>
+          `{${jsonQuotaFields(quota)},"keys":${quota.keys},"bytes":${quota.bytes},"etag":"${tagOfQuota(quota)}"}`,
       );
       const texts = ['{"quotas":[', items, ']}'];
       respondInPieces(exchange, grant.revision, texts, consistencyHeaders(grant));
@@ -141,7 +148,7 @@ function serveSet(exchange: HttpExchange): void {
       throw invalidJson('`maxKeys` or `maxBytes` is required; null means no limit');
     const given = { prefix, maxKeys: maxKeys ?? undefined, maxBytes: maxBytes ?? undefined };
     const keeps = maxKeys === undefined ? 'keys' : maxBytes === undefined ? 'bytes' : undefined;
-    write(
+    writeIfMatching(
       exchange,
       { type: 'quotaSet', ...given, ...(keeps && { keeps }) },
       options,
@@ -163,7 +170,7 @@ function serveDelete(exchange: HttpExchange): void {
   const { options, prefix } = parseChange(exchange);
   if (redirectsToLeader(exchange)) return;
   expectNoBody(exchange);
-  write(exchange, { type: 'quotaDelete', prefix }, options, ({ revision }) => {
+  writeIfMatching(exchange, { type: 'quotaDelete', prefix }, options, ({ revision }) => {
     const json = `{${jsonBytesField('prefix', prefix)},"revision":${revision}}`;
     exchange.respondJson(200, revision, json);
   });

@@ -1,5 +1,6 @@
 /** Request and response schemas for `/v1/quotas`. */
 import { z } from 'zod';
+import { etag } from '../access/schemas.ts';
 import { closedObject, COMPONENTS, revision } from '../openapi/building-blocks.ts';
 import { TRACE_FIELD } from '../response/trace-schema.ts';
 
@@ -31,6 +32,7 @@ export const quotasSchema = z
         ...LIMITS,
         keys: whole.describe('the number of keys with the prefix'),
         bytes: whole.describe('the bytes of these keys and their values'),
+        etag,
       }),
     ),
   })

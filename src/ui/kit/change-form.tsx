@@ -12,7 +12,8 @@ interface ChangeFormProps<Change> {
   /** The request to send, or `undefined` while the fields are incomplete. */
   readonly request: Change | undefined;
   readonly action: Action;
-  readonly button: string;
+  /** `undefined` if there is nothing left to do, so that the form can only be closed. */
+  readonly button: string | undefined;
   readonly isDangerous?: boolean;
   /** There is nothing to save, so submitting cancels. */
   readonly isUnchanged?: boolean;
@@ -34,18 +35,20 @@ export function ChangeForm<Change extends ShownCall>(props: ChangeFormProps<Chan
       {request !== undefined && <ShownRequest request={request} />}
       {action.failure !== undefined && <Failure error={action.failure} />}
       <div class="row">
-        <button
-          type="submit"
-          class={isDangerous === true ? 'dangerous' : 'primary'}
-          aria-busy={action.isBusy}
-          onClick={ignoreSecondClick}
-        >
-          {button}
-        </button>
+        {button !== undefined && (
+          <button
+            type="submit"
+            class={isDangerous === true ? 'dangerous' : 'primary'}
+            aria-busy={action.isBusy}
+            onClick={ignoreSecondClick}
+          >
+            {button}
+          </button>
+        )}
         {onCancel !== undefined && (
           <button type="button" onClick={onCancel}>
             {/* Offer Close instead of Cancel, because a sent request cannot be cancelled. */}
-            {action.isBusy ? TEXT.value.close : TEXT.value.cancel}
+            {action.isBusy || button === undefined ? TEXT.value.close : TEXT.value.cancel}
           </button>
         )}
       </div>

@@ -43,6 +43,24 @@ export function jsonOfRule({ allow, isBinary, part, prefix }: Rule): RuleJson {
   return { allow, [isBinary ? `${part}64` : part]: prefix };
 }
 
+/**
+ * Repeats on `now` the edit that made `edited` from `before`. A rule that the user has not touched
+ * follows `now`, so one that somebody else has removed stays removed.
+ */
+export function rebasedRules<Draft extends Rule>(
+  before: readonly Rule[],
+  edited: readonly Draft[],
+  now: readonly Rule[],
+): (Draft | Rule)[] {
+  const kept = now.filter((rule) => hasRule(edited, rule) || !hasRule(before, rule));
+  return [...kept, ...edited.filter((rule) => !hasRule(before, rule) && !hasRule(kept, rule))];
+}
+
+function hasRule(rules: readonly Rule[], rule: Rule): boolean {
+  const json = JSON.stringify(jsonOfRule(rule));
+  return rules.some((one) => JSON.stringify(jsonOfRule(one)) === json);
+}
+
 /** Write permission implies read permission, and all leases include the token's own. */
 export function isAllowed(rules: readonly Rule[], { allow, name, part }: Right): boolean {
   return rules.some((rule) => {

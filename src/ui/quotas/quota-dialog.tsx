@@ -21,11 +21,17 @@ import { Dialog } from '../app/dialog.tsx';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
+import { may } from '../kit/access.ts';
 import { useAction } from '../kit/action.ts';
 import { ChangeForm } from '../kit/change-form.tsx';
-import { send } from '../kit/connection.ts';
-import { prefixOf, quotaName } from './quota-name.ts';
-import { sizeFields } from './usage.ts';
+import { AuditNoteField, Conflict, useCheckedChange } from '../kit/checked-change.tsx';
+import { client } from '../kit/connection.ts';
+import { countText } from '../kit/figures.tsx';
+import { useReading } from '../kit/reading.ts';
+import { byteString } from '../keys/key-name.ts';
+import { sizeText } from '../../runtime/size-text.ts';
+import { prefixOf, quotaName, quotaOn } from './quota-name.ts';
+import { isAbove, sizeFields } from './usage.ts';
 
 const TEXT = texts(
   {
@@ -44,7 +50,12 @@ const TEXT = texts(
     prefix: 'Prefix',
     prefixHint: 'For example shop/. Without the slash, it also covers shopping/.',
     wildcard: '* is not a wildcard, so this quota counts only keys that contain it.',
-    exists: (name: string) => `There is a quota on ${name} already. Edit it in the list.`,
+    exists: (name: string) => `There is a quota on ${name} already.`,
+    changed: 'Somebody has changed this quota in the meantime. Now it has:',
+    created: 'This quota exists already. It has:',
+    gone: 'Somebody has deleted this quota in the meantime.',
+    again: 'To create it again with these limits, press “Set the quota”.',
+    none: 'no limit',
     keys: 'Limit on keys',
     bytes: 'Limit on size',
     unit: 'Unit',
@@ -71,7 +82,12 @@ const TEXT = texts(
     prefix: '前缀',
     prefixHint: '例如 shop/。如果不带斜杠，shopping/ 也会计入。',
     wildcard: '* 不是通配符，此配额只统计含有该字符的键。',
-    exists: (name) => `${name}已有配额，请在列表中编辑。`,
+    exists: (name) => `${name}已有配额。`,
+    changed: '该配额刚被其他人修改，当前上限如下：',
+    created: '该配额已存在，当前上限如下：',
+    gone: '该配额刚被其他人删除。',
+    again: '如需按所填上限重新创建，请点击“创建配额”。',
+    none: '不限',
     keys: '键数量上限',
     bytes: '数据量上限',
     unit: '单位',
@@ -90,14 +106,13 @@ export type QuotaChange =
 
 interface QuotaDialogProps {
   readonly change: QuotaChange;
-  /** The quotas that exist. A new one must not replace their limits unseen. */
   readonly quotas: readonly Quota[];
-  readonly onDone: (prefix: Key) => void;
+  readonly onDone: (type: QuotaChange['type'], prefix: Key) => void;
   readonly onClose: () => void;
 }
 
 export function QuotaDialog({ change, onClose, onDone, quotas }: QuotaDialogProps): JSX.Element {
-  const { quota, type } = change;
+  const { quota } = change;
   const text = TEXT.value;
   const action = useAction();
   const typed = useSignal('');
@@ -108,37 +123,66 @@ export function QuotaDialog({ change, onClose, onDone, quotas }: QuotaDialogProp
   const unit = useSignal(size.unit);
   const prefix = quota === undefined ? (isAll.value ? '' : typed.value) : prefixOf(quota);
   const isNamed = quota !== undefined || isAll.value || typed.value !== '';
-  const isTaken =
-    type === 'create' && isNamed && !action.isBusy && quotas.some((one) => one.prefix === prefix);
-  const maxKeys = parseLimit(keys.value, parseCount);
-  const maxBytes = parseLimit(bytes.value, (amount) => parseSize(amount, unit.value));
-  const isBelow =
-    type === 'edit' && (quota.keys > (maxKeys ?? Infinity) || quota.bytes > (maxBytes ?? Infinity));
-
-  const isComplete = isNamed && !isTaken && maxKeys !== undefined && maxBytes !== undefined;
-  const limits = isComplete ? touched({ maxKeys, maxBytes }, quota) : undefined;
-  const request = type === 'delete' ? QUOTAS.delete(prefix) : limits && QUOTAS.set(prefix, limits);
+  const limitsTyped = (): { readonly [Name in keyof QuotaLimits]: number | null | undefined } => ({
+    maxKeys: parseLimit(keys.value, parseCount),
+    maxBytes: parseLimit(bytes.value, (amount) => parseSize(amount, unit.value)),
+  });
+  const checked = useCheckedChange({
+    name: byteString(prefix),
+    listed: quota,
+    read: async () => quotaOn((await client.quotas.list()).quotas, prefix),
+    onChanged: (now, before) => {
+      const own = limitsTyped();
+      if (own.maxKeys === (before?.maxKeys ?? null)) keys.value = `${now.maxKeys ?? ''}`;
+      if (own.maxBytes === (before?.maxBytes ?? null))
+        ({ text: bytes.value, unit: unit.value } = sizeFields(now.maxBytes));
+    },
+  });
+  const { conflicts, note, options, seen } = checked;
+  // After a conflict, a new quota may have become an edit, or the other way round.
+  const type = change.type === 'delete' ? 'delete' : seen === undefined ? 'create' : 'edit';
+  const isOver = type === 'delete' && seen === undefined;
+  const present = isNamed ? quotaOn(quotas, prefix) : undefined;
+  const isTaken = type === 'create' && present !== undefined && !action.isBusy;
+  const { maxBytes, maxKeys } = limitsTyped();
+  const isComplete = isNamed && maxKeys !== undefined && maxBytes !== undefined;
+  const counted = useKeyCount(
+    isNamed && present === undefined && typeof maxKeys === 'number' ? prefix : undefined,
+  );
+  const usage = present ?? { keys: counted, bytes: 0 };
+  const isBelow = type !== 'delete' && isComplete && isAbove({ ...usage, maxKeys, maxBytes });
+  const limits = isComplete ? touched({ maxKeys, maxBytes }, seen) : undefined;
+  const request =
+    type === 'delete'
+      ? seen && QUOTAS.delete(prefix, options)
+      : limits && QUOTAS.set(prefix, limits, options);
+  const gone = isOver ? text.gone : `${text.gone} ${text.again}`;
+  const what = seen === undefined ? gone : quota === undefined ? text.created : text.changed;
 
   async function submit(call: Call<QuotaChanged>): Promise<void> {
-    onDone(prefixOf(await send(call)));
+    const result = await checked.send(call);
+    if (result !== undefined) onDone(type, prefixOf(result));
   }
 
   return (
     <Dialog
-      title={text.title[type](quotaName(prefix))}
+      title={text.title[change.type](quotaName(prefix))}
       isWide={type !== 'delete'}
       onClose={onClose}
     >
       <ChangeForm
         request={request}
+        isUnchanged={type === 'edit' && isComplete && limits === undefined}
         action={action}
-        button={text.button[type]}
+        button={isOver ? undefined : text.button[type]}
         isDangerous={type === 'delete' || isBelow}
         onSubmit={submit}
         onCancel={onClose}
       >
-        {type === 'create' && <PrefixFields typed={typed} isAll={isAll} />}
-        {isTaken && <Notice tone="bad">{text.exists(quotaName(prefix))}</Notice>}
+        {change.type === 'create' && <PrefixFields typed={typed} isAll={isAll} />}
+        {isTaken && conflicts === 0 && (
+          <Notice tone="warn">{text.exists(quotaName(prefix))}</Notice>
+        )}
         {type !== 'delete' && (
           <>
             <div class="fields">
@@ -159,17 +203,41 @@ export function QuotaDialog({ change, onClose, onDone, quotas }: QuotaDialogProp
         )}
         {isBelow && <Notice tone="warn">{text.below}</Notice>}
         <p>{text.effect[type]}</p>
+        <AuditNoteField note={note} />
+        <Conflict of={checked} what={what} facts={seen && limitFacts(seen)} />
       </ChangeForm>
     </Dialog>
   );
 }
 
-/** An untouched limit is left out, because somebody else may have changed it meanwhile. */
-function touched({ maxBytes, maxKeys }: QuotaLimits, before?: Quota): Partial<QuotaLimits> {
-  const keepsKeys = maxKeys === (before?.maxKeys ?? null);
-  const keepsBytes = maxBytes === (before?.maxBytes ?? null);
-  if (keepsKeys === keepsBytes) return { maxKeys, maxBytes };
-  return keepsKeys ? { maxBytes } : { maxKeys };
+/** The limits that the user has changed, or `undefined` if none. A new quota gets both. */
+function touched(limits: QuotaLimits, before?: Quota): Partial<QuotaLimits> | undefined {
+  if (before === undefined) return limits;
+  const { maxBytes, maxKeys } = limits;
+  if (maxKeys === before.maxKeys) return maxBytes === before.maxBytes ? undefined : { maxBytes };
+  return maxBytes === before.maxBytes ? { maxKeys } : limits;
+}
+
+function limitFacts({ maxBytes, maxKeys }: QuotaLimits): readonly (readonly [string, string])[] {
+  const text = TEXT.value;
+  return [
+    [text.keys, maxKeys === null ? text.none : countText(maxKeys)],
+    [text.bytes, maxBytes === null ? text.none : sizeText(maxBytes)],
+  ];
+}
+
+/**
+ * The keys that a new quota would count, or 0 while that is unknown. Their size is known only to a
+ * quota, so the screen warns of that once the quota is set.
+ */
+function useKeyCount(prefix: Key | undefined): number {
+  const isKnown = prefix !== undefined && may({ allow: 'read', part: 'keys', name: prefix });
+  const subject = isKnown ? `of ${byteString(prefix)}` : 'none';
+  const { value } = useReading(subject, async (signal) => ({
+    subject,
+    count: isKnown ? (await client.kv.count({ prefix }, { signal })).count : 0,
+  }));
+  return value?.subject === subject ? value.count : 0;
 }
 
 interface PrefixFieldsProps {

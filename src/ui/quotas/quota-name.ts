@@ -2,9 +2,10 @@
 import { fromBase64 } from '../../client/bytes.ts';
 import type { SynodError } from '../../client/errors.ts';
 import type { Key } from '../../client/names.ts';
+import type { Quota } from '../../client/routes/quotas.ts';
 import { texts } from '../app/language.ts';
 import { countText } from '../kit/figures.tsx';
-import { keyText } from '../keys/key-name.ts';
+import { byteString, keyText } from '../keys/key-name.ts';
 
 const TEXT = texts(
   {
@@ -26,6 +27,10 @@ const TEXT = texts(
 /** The prefix of a quota, or of the error that names one. */
 export function prefixOf(json: { readonly prefix?: unknown; readonly prefix64?: unknown }): Key {
   return typeof json.prefix64 === 'string' ? fromBase64(json.prefix64) : String(json.prefix);
+}
+
+export function quotaOn(quotas: readonly Quota[], prefix: Key): Quota | undefined {
+  return quotas.find((quota) => byteString(prefixOf(quota)) === byteString(prefix));
 }
 
 export function quotaName(prefix: Key): string {

@@ -17,8 +17,8 @@ import { sizeText } from '../../runtime/size-text.ts';
 import { linkToPrefix } from '../keys/key-links.tsx';
 import { byteString, keyText } from '../keys/key-name.ts';
 import { type QuotaChange, QuotaDialog } from './quota-dialog.tsx';
-import { prefixOf, quotaName } from './quota-name.ts';
-import { needsAttention, WARNING_PERCENT } from './usage.ts';
+import { prefixOf, quotaName, quotaOn } from './quota-name.ts';
+import { isAbove, needsAttention, WARNING_PERCENT } from './usage.ts';
 import { UsageBar } from './usage-bar.tsx';
 
 const TEXT = texts(
@@ -37,6 +37,7 @@ const TEXT = texts(
     create: 'New quota',
     edit: 'Edit',
     delete: 'Delete',
+    above: 'Its usage is above the limit, so writes that add to it are refused.',
     done: {
       create: (name: string) => `The quota on ${name} was set.`,
       edit: (name: string) => `The quota on ${name} was changed.`,
@@ -58,6 +59,7 @@ const TEXT = texts(
     create: '新建配额',
     edit: '编辑',
     delete: '删除',
+    above: '当前用量已超过上限，增加用量的写入将被拒绝。',
     done: {
       create: (name) => `已为${name}设置配额。`,
       edit: (name) => `已更新${name}的配额。`,
@@ -98,6 +100,8 @@ function QuotaList(): JSX.Element {
   const done = useSignal<Done>();
   const { quotas = [] } = list.value ?? {};
   const found = quotas.filter((quota) => keyText(prefixOf(quota)).includes(search.value));
+  const saved = done.value?.type === 'create' ? quotaOn(quotas, done.value.prefix) : undefined;
+  const isExceeded = saved !== undefined && isAbove(saved);
   const change = open.value;
   const ask: OnChange = may(WRITE_ACCESS) ? (wanted) => (open.value = wanted) : undefined;
   const close = (): void => {
@@ -108,8 +112,9 @@ function QuotaList(): JSX.Element {
   return (
     <>
       {done.value !== undefined && (
-        <Outcome key={done.value} tone="good">
+        <Outcome key={done.value} tone={isExceeded ? 'warn' : 'good'}>
           {text.done[done.value.type](quotaName(done.value.prefix))}
+          {isExceeded && ` ${text.above}`}
         </Outcome>
       )}
       <p>{text.about}</p>
@@ -135,9 +140,9 @@ function QuotaList(): JSX.Element {
           change={change}
           quotas={quotas}
           onClose={close}
-          onDone={(prefix) => {
+          onDone={(type, prefix) => {
             close();
-            done.value = { type: change.type, prefix };
+            done.value = { type, prefix };
           }}
         />
       )}

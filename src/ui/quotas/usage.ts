@@ -23,6 +23,10 @@ export function needsAttention({ bytes, keys, maxBytes, maxKeys }: Quota): boole
   return usageOf(keys, maxKeys).state !== 'free' || usageOf(bytes, maxBytes).state !== 'free';
 }
 
+export function isAbove({ bytes, keys, maxBytes, maxKeys }: Quota): boolean {
+  return keys > (maxKeys ?? Infinity) || bytes > (maxBytes ?? Infinity);
+}
+
 /** A byte limit in the largest unit that divides it, so that saving the form does not round it. */
 export function sizeFields(max: number | null): { readonly text: string; readonly unit: number } {
   if (max === null || max === 0) return { text: `${max ?? ''}`, unit: SIZE_UNITS.MiB };

@@ -67,6 +67,26 @@ export function changedRates(before: Rates, after: Rates): RatesChange {
   return Object.fromEntries(changed.map(({ name }) => [name, after[name] ?? null]));
 }
 
+/** Keeps the fields that the user has changed, and gives the others their present values. */
+export function rebasedRates(before: Rates, typed: TypedRates, now: Rates): TypedRates {
+  const untouched = LIMITS.filter(
+    (limit) => rateOf(typed[limit.name], limit) === (before[limit.name] ?? null),
+  );
+  return {
+    ...typed,
+    ...Object.fromEntries(untouched.map(({ name }) => [name, typedRates(now)[name]])),
+  };
+}
+
+/** The label and the text of each rate. */
+export function rateFacts(rates: Rates): readonly (readonly [string, string])[] {
+  const text = TEXT.value;
+  return LIMITS.map(({ format, name }) => [
+    text[name],
+    rates[name] === undefined ? text.unlimited : format(rates[name]),
+  ]);
+}
+
 export function RateFields({ typed }: { readonly typed: Signal<TypedRates> }): JSX.Element {
   const text = TEXT.value;
   return (
@@ -98,12 +118,11 @@ export function RateHeads(): JSX.Element {
 }
 
 export function RateCells({ rates }: { readonly rates: Rates }): JSX.Element {
-  const text = TEXT.value;
   return (
     <>
-      {LIMITS.map(({ format, name }) => (
-        <td key={name} data-label={text[name]}>
-          {rates[name] === undefined ? text.unlimited : format(rates[name])}
+      {rateFacts(rates).map(([label, text]) => (
+        <td key={label} data-label={label}>
+          {text}
         </td>
       ))}
     </>

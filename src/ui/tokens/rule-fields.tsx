@@ -3,6 +3,7 @@ import type { Signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
 import { texts } from '../app/language.ts';
+import { Notice } from '../app/notice.tsx';
 import { type Part, PARTS, type Rule } from '../kit/rules.ts';
 
 const TEXT = texts(
@@ -26,6 +27,8 @@ const TEXT = texts(
     all: 'All of them',
     add: 'Add a right',
     remove: 'Remove',
+    wildcard: (prefix: string) =>
+      `* is not a wildcard, so “${prefix}” covers only names that contain it. If you mean a pattern, keep only the text before the *.`,
     none: 'Without a right, the token can do nothing.',
     reaches: {
       ownLeases: 'It can create leases, and use only those. This is enough to register a service.',
@@ -54,6 +57,8 @@ const TEXT = texts(
     all: '全部',
     add: '添加权限',
     remove: '删除',
+    wildcard: (prefix: string) =>
+      `* 不是通配符，“${prefix}”只匹配含有该字符的名称。如需按前缀匹配，请只保留 * 之前的部分。`,
     none: '未授予任何权限，该令牌将无法执行任何操作。',
     reaches: {
       ownLeases: '该权限可创建租约，且只能使用这些租约，足以完成服务注册。',
@@ -80,6 +85,9 @@ export const NEW_RULE: RuleDraft = {
 export function RuleFields({ rules }: { readonly rules: Signal<RuleDraft[]> }): JSX.Element {
   const text = TEXT.value;
   const adder = useRef<HTMLButtonElement>(null);
+  const starred = rules.value.find(
+    ({ part, prefix }) => (part === 'keys' || part === 'locks') && prefix.includes('*'),
+  );
   const remove = (at: number): void => {
     rules.value = rules.value.toSpliced(at, 1);
     adder.current?.focus();
@@ -96,6 +104,7 @@ export function RuleFields({ rules }: { readonly rules: Signal<RuleDraft[]> }): 
           onRemove={() => remove(at)}
         />
       ))}
+      {starred !== undefined && <Notice tone="warn">{text.wildcard(starred.prefix)}</Notice>}
       {rules.value.length === 0 && <p class="dim">{text.none}</p>}
       <button
         ref={adder}

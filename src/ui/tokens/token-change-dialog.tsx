@@ -1,8 +1,10 @@
 /** A dialog that explains and confirms creating, editing, renewing or revoking a token. */
-import { useSignal } from '@preact/signals';
-import type { JSX } from 'preact';
+import { type Signal, useSignal } from '@preact/signals';
+import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { durationMs } from '../../client/duration.ts';
+import { pagesOf } from '../../client/listing.ts';
+import type { MatchOptions } from '../../client/routes/admin-change.ts';
 import { AUTH, type ListedToken, type Permissions } from '../../client/routes/auth.ts';
 import type { Call } from '../../client/routes/call.ts';
 import { unreachable } from '../../runtime/assert.ts';
@@ -13,12 +15,22 @@ import { texts } from '../app/language.ts';
 import { adoptToken, loadRights, rights } from '../kit/access.ts';
 import { useAction } from '../kit/action.ts';
 import { ChangeForm } from '../kit/change-form.tsx';
+import { AuditNoteField, Conflict, useCheckedChange } from '../kit/checked-change.tsx';
 import { durationText } from '../kit/clock.ts';
-import { send } from '../kit/connection.ts';
-import { jsonOfRule, ruleOf } from '../kit/rules.ts';
+import { client } from '../kit/connection.ts';
+import { RuleList } from '../kit/rule-list.tsx';
+import { jsonOfRule, rebasedRules, ruleOf } from '../kit/rules.ts';
 import { TtlField } from '../kit/ttl-field.tsx';
-import { changedRates, parseRates, RateFields, typedRates } from './rates.tsx';
+import {
+  changedRates,
+  parseRates,
+  rateFacts,
+  RateFields,
+  rebasedRates,
+  typedRates,
+} from './rates.tsx';
 import { NEW_RULE, type RuleDraft, RuleFields } from './rule-fields.tsx';
+import { TimeLeft } from './time-left.tsx';
 
 const TEXT = texts(
   {
@@ -50,6 +62,9 @@ const TEXT = texts(
     overlap: 'Overlap',
     overlapHint: 'How long the old secret stays valid, such as 1h. Leave it empty for none.',
     own: 'This is the token that you are using here.',
+    changed: 'Somebody has changed or renewed this token in the meantime. Now it may:',
+    gone: 'Somebody has revoked this token in the meantime.',
+    remaining: 'Time left',
     name: 'Name',
     nameHint: 'Lower-case letters, digits and hyphens, such as web-shop.',
     badName: 'Use at most 64 lower-case letters, digits and hyphens.',
@@ -76,6 +91,9 @@ const TEXT = texts(
     overlap: '过渡期',
     overlapHint: '旧密钥继续有效的时长，例如 1h。留空表示立即失效。',
     own: '这是你当前正在使用的令牌。',
+    changed: '该令牌刚被其他人修改或轮换，当前权限和限制如下：',
+    gone: '该令牌刚被其他人吊销。',
+    remaining: '剩余有效期',
     name: '名称',
     nameHint: '可使用小写字母、数字和连字符，例如 web-shop。',
     badName: '只能包含小写字母、数字和连字符，最长 64 个字符。',
@@ -102,9 +120,12 @@ interface DialogProps {
   /** Called on success even if the dialog has closed, because the secret is sent only once. */
   readonly onDone: (done: Done) => void;
   readonly onClose: () => void;
+  /** Counts the secrets that have been asked for and have yet to arrive. */
+  readonly awaitedSecrets: Signal<number>;
 }
 
-export function TokenChangeDialog({ change, onClose, onDone }: DialogProps): JSX.Element {
+export function TokenChangeDialog(props: DialogProps): JSX.Element {
+  const { awaitedSecrets, change, onClose, onDone } = props;
   const { token, type } = change;
   const text = TEXT.value;
   const action = useAction();
@@ -114,8 +135,19 @@ export function TokenChangeDialog({ change, onClose, onDone }: DialogProps): JSX
   const ttl = useSignal('');
   const overlap = useSignal('');
   const times = { ttl: apiDuration(ttl.value), overlap: apiDuration(overlap.value) };
+  const checked = useCheckedChange({
+    name: name.value,
+    listed: token,
+    read: () => findToken(name.value),
+    onChanged: (now, before = now) => {
+      rules.value = rebasedRules(before.rules.map(ruleOf), rules.value, now.rules.map(ruleOf));
+      typed.value = rebasedRates(before, typed.value, now);
+    },
+  });
+  const { note, seen } = checked;
+  const isGone = type !== 'create' && seen === undefined;
   const ttlHint =
-    token?.ttl === undefined ? text.ttlHint : text.ttlAgain(durationText(durationMs(token.ttl)));
+    seen?.ttl === undefined ? text.ttlHint : text.ttlAgain(durationText(durationMs(seen.ttl)));
   const isOpen = useRef(true);
   useEffect(() => () => void (isOpen.current = false), []);
   const hasFields = type === 'create' || type === 'edit';
@@ -123,12 +155,17 @@ export function TokenChangeDialog({ change, onClose, onDone }: DialogProps): JSX
   const badName =
     name.value === 'admin' ? text.admin : NAME.test(name.value) ? undefined : text.badName;
   const rates = parseRates(typed.value);
-  const isComplete = name.value !== '' && badName === undefined && rates !== undefined;
+  const isComplete = !isGone && name.value !== '' && badName === undefined && rates !== undefined;
   const permissions = { rules: rules.value.map(jsonOfRule), ...rates };
-  const request = isComplete ? callOf(change, name.value, { ...permissions, ...times }) : undefined;
+  const entered = { name: name.value, ...permissions, ...times };
+  const request = isComplete ? callOf(type, seen, entered, checked.options) : undefined;
 
   async function submit(call: TokenCall): Promise<void> {
-    const { name: changed, token: secret } = await send(call);
+    const secrets = Number(type === 'create' || type === 'renew');
+    awaitedSecrets.value += secrets;
+    const result = await checked.send(call).finally(() => (awaitedSecrets.value -= secrets));
+    if (result === undefined) return;
+    const { name: changed, token: secret } = result;
     if (isOwn && secret !== undefined) adoptToken(secret);
     if (isOwn && type !== 'revoke') void loadRights();
     if (isOpen.current) onClose();
@@ -141,7 +178,7 @@ export function TokenChangeDialog({ change, onClose, onDone }: DialogProps): JSX
         request={request}
         isUnchanged={isComplete && request === undefined}
         action={action}
-        button={text.button[type]}
+        button={isGone ? undefined : text.button[type]}
         isDangerous={!hasFields && times.overlap === undefined}
         onSubmit={submit}
         onCancel={onClose}
@@ -172,39 +209,68 @@ export function TokenChangeDialog({ change, onClose, onDone }: DialogProps): JSX
         )}
         <p>{times.overlap === undefined ? text.effect[type] : text.overlapping}</p>
         {isOwn && <p class="notice warn">{text.own}</p>}
+        <AuditNoteField note={note} />
+        <Conflict
+          of={checked}
+          what={isGone ? text.gone : text.changed}
+          facts={seen && factsOf(seen)}
+        >
+          {seen && <RuleList rules={seen.rules.map(ruleOf)} />}
+        </Conflict>
       </ChangeForm>
     </Dialog>
   );
 }
 
+function factsOf(token: ListedToken): readonly (readonly [string, ComponentChildren])[] {
+  const text = TEXT.value;
+  return [...rateFacts(token), [text.remaining, <TimeLeft key="time" token={token} />]];
+}
+
+async function findToken(name: string): Promise<ListedToken | undefined> {
+  for await (const { tokens } of pagesOf((cursor) => client.auth.status({ cursor }))) {
+    const token = tokens.find((one) => one.name === name);
+    if (token !== undefined) return token;
+  }
+  return undefined;
+}
+
 interface Entered extends Permissions {
+  readonly name: string;
   readonly ttl: string | undefined;
   readonly overlap: string | undefined;
 }
 
 function callOf(
-  { token, type }: TokenChange,
-  name: string,
-  entered: Entered,
+  type: TokenChange['type'],
+  seen: ListedToken | undefined,
+  { name, overlap, ttl, ...permissions }: Entered,
+  options: MatchOptions,
 ): TokenCall | undefined {
-  const { overlap, ttl, ...permissions } = entered;
   switch (type) {
     case 'create':
-      return AUTH.tokenAdd({ name, ...permissions, ttl });
+      // A name that is taken is refused without a condition.
+      return AUTH.tokenAdd({ name, ...permissions, ttl }, { note: options.note });
     case 'edit':
-      return editOf(token, permissions);
+      return seen && editOf(seen, permissions, options);
     case 'renew':
-      return AUTH.tokenRenew(name, { ttl, overlap });
+      return AUTH.tokenRenew(name, { ttl, overlap, ...options });
     case 'revoke':
-      return AUTH.tokenDelete(name);
+      return AUTH.tokenDelete(name, options);
     default:
       return unreachable(type);
   }
 }
 
-/** Sends only what the user has changed, so that the changes of others stay. */
-function editOf(token: ListedToken, { rules, ...rates }: Permissions): TokenCall | undefined {
+/** Sends only what the user has changed. */
+function editOf(
+  token: ListedToken,
+  { rules, ...rates }: Permissions,
+  options: MatchOptions,
+): TokenCall | undefined {
   const isSame = JSON.stringify(token.rules.map(ruleOf).map(jsonOfRule)) === JSON.stringify(rules);
   const changed = { ...(!isSame && { rules }), ...changedRates(token, rates) };
-  return Object.keys(changed).length > 0 ? AUTH.tokenUpdate(token.name, changed) : undefined;
+  return Object.keys(changed).length > 0
+    ? AUTH.tokenUpdate(token.name, changed, options)
+    : undefined;
 }

@@ -1,11 +1,11 @@
 /** The `#/tokens` screen, which lists and manages the cluster's access tokens. */
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { useEffect } from 'preact/hooks';
-import type { ListedToken } from '../../client/routes/auth.ts';
+import type { AuthStatus, ListedToken } from '../../client/routes/auth.ts';
 import { texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
 import { Outcome } from '../app/outcome.tsx';
+import { useUnsavedWork } from '../app/unsaved-work.ts';
 import { may } from '../kit/access.ts';
 import { Command } from '../kit/command.tsx';
 import { client } from '../kit/connection.ts';
@@ -49,6 +49,8 @@ const TEXT = texts(
     },
     once: 'Copy the secret now. The cluster keeps only its hash, and cannot show it again.',
     hide: 'I have saved it',
+    unsaved:
+      'A token’s new secret is shown only on this screen. If you leave without copying it, you will have to renew the token.',
   },
   {
     title: '令牌',
@@ -76,10 +78,12 @@ const TEXT = texts(
     },
     once: '密钥只显示这一次，请立即复制并妥善保存。集群只存储其哈希值。',
     hide: '我已保存',
+    unsaved: '令牌的新密钥只在此页面显示。如果尚未复制就离开，只能再次轮换该令牌。',
   },
 );
 
-const EVERY_MS = 1_000;
+const EVERY_MS = 2_000;
+const COUNTDOWN_MS = 1_000;
 const ACTIONS = ['edit', 'renew', 'revoke'] as const;
 
 export function Tokens(): JSX.Element {
@@ -94,17 +98,21 @@ function TokenList(): JSX.Element {
   const text = TEXT.value;
   const cursors = useSignal(FIRST_PAGE);
   const cursor = cursors.value.at(-1);
-  const page = useReading(`${cursor}`, (signal) => client.auth.status({ cursor, signal }));
+  const everyMs = useSignal(EVERY_MS);
+  const read = async (signal: AbortSignal): Promise<AuthStatus> => {
+    const status = await client.auth.status({ cursor, signal });
+    // Tokens expire by the cluster's time, so the browser's clock cannot count down for them.
+    everyMs.value = status.tokens.some(isCountingDown) ? COUNTDOWN_MS : EVERY_MS;
+    return status;
+  };
+  const page = useReading(`${cursor}`, read, everyMs.value);
   const open = useSignal<TokenChange | undefined>(undefined);
   const outcomes = useSignal<readonly Done[]>([]);
   const { enabled, next, tokens = [] } = page.value ?? {};
-  // Tokens expire by the cluster's time, so the browser's clock cannot count down for them.
-  useEffect(() => {
-    const timer = tokens.some(isCountingDown)
-      ? setInterval(() => document.hidden || page.again(), EVERY_MS)
-      : undefined;
-    return () => clearInterval(timer);
-  }, [page.value]);
+  const awaitedSecrets = useSignal(0);
+  const hasSecret =
+    awaitedSecrets.value > 0 || outcomes.value.some(({ secret }) => secret !== undefined);
+  useUnsavedWork(hasSecret ? text.unsaved : undefined);
   const mayChange = enabled === true && may(WRITE_ACCESS);
   const ask = (change?: TokenChange): void => {
     open.value = change;
@@ -149,9 +157,14 @@ function TokenList(): JSX.Element {
       {enabled === true && tokens.length === 0 && <p class="empty">{text.none}</p>}
       {tokens.length > 0 && <TokenTable tokens={tokens} onChange={mayChange ? ask : undefined} />}
       <CursorPages cursors={cursors} next={next} />
-      {enabled !== undefined && <Users mayChange={mayChange} />}
+      <Users isShown={enabled !== undefined} mayChange={mayChange} />
       {open.value !== undefined && (
-        <TokenChangeDialog change={open.value} onDone={finish} onClose={() => ask()} />
+        <TokenChangeDialog
+          change={open.value}
+          awaitedSecrets={awaitedSecrets}
+          onDone={finish}
+          onClose={() => ask()}
+        />
       )}
     </>
   );

@@ -7,6 +7,7 @@ const ADMIN = 'the-admin-token-of-this-test';
 const WIDE = [{ allow: 'write', keys: 'wide/' }] as const;
 const NARROW = [{ allow: 'read', keys: 'narrow/' }] as const;
 const RATES = { ratePerSecond: 50, bytesPerSecond: 1_000 };
+const etag = expect.any(String);
 
 async function setUp(level: number) {
   const { replica, url } = await startStore({}, { adminToken: ADMIN });
@@ -35,7 +36,7 @@ describe.each([8, 9])('at level %i', (level) => {
     ] as const) {
       const token = { name: 'web', rules: NARROW, ...rates };
       expect(await ask('PUT', '/tokens/web', body)).toEqual(token);
-      expect((await ask('GET', '')).tokens).toEqual([{ ...token, createdRevision: 2 }]);
+      expect((await ask('GET', '')).tokens).toEqual([{ ...token, createdRevision: 2, etag }]);
     }
   });
 
@@ -47,7 +48,7 @@ describe.each([8, 9])('at level %i', (level) => {
       [{ ratePerSecond: null }, { bytesPerSecond: 1_000 }],
     ] as const) {
       expect(await ask('PUT', '/users/ann/rates', body)).toEqual({ name: 'ann', ...rates });
-      expect((await ask('GET', '/users')).users).toEqual([{ name: 'ann', ...rates }]);
+      expect((await ask('GET', '/users')).users).toEqual([{ name: 'ann', ...rates, etag }]);
     }
   });
 

@@ -66,8 +66,8 @@ describe('a token', () => {
     expect(json).toEqual({
       enabled: true,
       tokens: [
-        { name: 'ci', rules: [], ratePerSecond: 5, createdRevision: 3 },
-        { name: 'web', rules: RULES, createdRevision: 2 },
+        { name: 'ci', rules: [], ratePerSecond: 5, createdRevision: 3, etag: expect.any(String) },
+        { name: 'web', rules: RULES, createdRevision: 2, etag: expect.any(String) },
       ],
     });
     expect(JSON.stringify(await ask('GET', '/v1/log'))).not.toContain(token);

@@ -223,6 +223,7 @@ const TOO_LOW: ResponseSetup = {
     replica.plannedWrites.push({ type: 'notApplied', reason: 'levelTooLow' });
   },
 };
+const OUTDATED: ResponseSetup = { headers: { 'If-Match': '"999"' } };
 const tooMany = (type: 'tooManyQuotas' | 'tooManyDestinations'): ResponseSetup => ({
   prepare: (replica) => {
     replica.plannedWrites.push({ type: 'applied', slot: 1, answer: { type, revision: 0 } });
@@ -355,14 +356,14 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
     429: { ...COMMON_PROBLEMS[429], body: '{"enabled":true}' },
   },
   createToken: { 201: {}, 409: { prepare: withToken, body: '{"name":"ci","rules":[]}' } },
-  changeToken: { 200: { prepare: withToken }, 404: {}, 409: { isAnonymous: true } },
-  renewToken: { 200: { prepare: withToken }, 404: {}, 409: { isAnonymous: true } },
-  deleteToken: { 200: { prepare: withToken }, 404: {}, 409: { isAnonymous: true } },
+  changeToken: { 412: OUTDATED, 200: { prepare: withToken }, 404: {}, 409: { isAnonymous: true } },
+  renewToken: { 412: OUTDATED, 200: { prepare: withToken }, 404: {}, 409: { isAnonymous: true } },
+  deleteToken: { 412: OUTDATED, 200: { prepare: withToken }, 404: {}, 409: { isAnonymous: true } },
   listUsers: { 200: { prepare: withUser } },
-  setUserRates: { 200: { prepare: withUser }, 404: {}, 409: { isAnonymous: true } },
+  setUserRates: { 412: OUTDATED, 200: { prepare: withUser }, 404: {}, 409: { isAnonymous: true } },
   listQuotas: { 200: {} },
-  setQuota: { 200: {}, 409: tooMany('tooManyQuotas') },
-  deleteQuota: { 200: { prepare: withQuota }, 404: {}, 409: TOO_LOW },
+  setQuota: { 412: OUTDATED, 200: {}, 409: tooMany('tooManyQuotas') },
+  deleteQuota: { 412: OUTDATED, 200: { prepare: withQuota }, 404: {}, 409: TOO_LOW },
   backup: {
     200: { prepare: backedUp },
   },

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isAllowed, ruleOf } from '../../../src/ui/kit/rules.ts';
+import { isAllowed, rebasedRules, ruleOf } from '../../../src/ui/kit/rules.ts';
 
 const RULES = [
   ruleOf({ allow: 'write', keys: 'app/' }),
@@ -13,6 +13,19 @@ test('the right to write includes the right to read, but not the other way round
   expect(isAllowed(RULES, { allow: 'read', part: 'cluster' })).toBe(true);
   expect(isAllowed(RULES, { allow: 'write', part: 'cluster' })).toBe(false);
 });
+
+test.each([
+  ['an untouched rule that was removed stays away', 'ab', 'abc', 'a', 'ac'],
+  ['a rule that was added meanwhile stays', 'ab', 'a', 'abc', 'ac'],
+  ['a rule that both have added is there once', 'a', 'ab', 'ab', 'ab'],
+  ['without an edit, the present rules apply', 'ab', 'ab', 'ca', 'ca'],
+])('%s', (_, before, edited, now, expected) => {
+  expect(rebasedRules(rulesOn(before), rulesOn(edited), rulesOn(now))).toEqual(rulesOn(expected));
+});
+
+function rulesOn(prefixes: string) {
+  return Array.from(prefixes, (keys) => ruleOf({ allow: 'read', keys }));
+}
 
 test('a rule about keys holds for its prefix, and for nothing else', () => {
   const others = [ruleOf({ allow: 'write', keys: 'app/' })];
