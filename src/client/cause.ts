@@ -7,6 +7,7 @@ export interface Ended {
   readonly tookMs: number;
   /** Whether the call's deadline left the attempt less time than it would have had. */
   readonly wasShortened: boolean;
+  readonly isWrite: boolean;
 }
 
 /** A replica that is silent for less than this may only have been slow. */
@@ -20,14 +21,11 @@ export class Causes {
 
   /** Returns what best explains this attempt: an earlier failure, if the deadline has cut it off. */
   add(attempt: Ended): Failed {
-    const { endpoint, failed, tookMs, wasShortened } = attempt;
+    const { endpoint, failed, tookMs } = attempt;
     const earlier =
       this.#attempts.get(endpoint) ??
       (tookMs < MOMENT_MS ? [...this.#attempts.values()].at(-1) : undefined);
-    if (earlier !== undefined && failed.code === 'no_answer' && wasShortened) {
-      // A replica without a quorum holds each request for a while before it says so.
-      if (tookMs < Math.max(SILENCE_MS, 2 * earlier.tookMs)) return earlier.failed;
-    }
+    if (earlier !== undefined && explains(earlier, attempt)) return earlier.failed;
     this.#attempts.delete(endpoint);
     this.#attempts.set(endpoint, attempt);
     return failed;
@@ -37,4 +35,13 @@ export class Causes {
   get response(): Failed | undefined {
     return [...this.#attempts.values()].findLast(({ failed }) => !failed.isSilent)?.failed;
   }
+}
+
+function explains(earlier: Ended, { failed, isWrite, tookMs, wasShortened }: Ended): boolean {
+  if (failed.code !== 'no_answer' || !wasShortened) return false;
+  // "Cannot be reached" would deny that this attempt may have written.
+  if (isWrite && failed.outcome === 'unknown' && earlier.failed.code === 'no_connection')
+    return false;
+  // A replica without a quorum holds each request for a while before it says so.
+  return tookMs < Math.max(SILENCE_MS, 2 * earlier.tookMs);
 }

@@ -282,7 +282,7 @@ export class Requests {
       const { failed } = tried;
       const tookMs = performance.now() - beganMs;
       const wasShortened = limitMs < attemptMs(request, tries);
-      const cause = causes.add({ endpoint, failed, tookMs, wasShortened });
+      const cause = causes.add({ endpoint, failed, isWrite, tookMs, wasShortened });
       if (isWrite) outcome = outcomeOfAll(failed, outcome);
       if (outcome === 'unknown') forgottenMs = Math.min(forgottenMs, beganMs + RETRIED_MS);
       throwIfEnded(endings, outcome);

@@ -28,6 +28,15 @@ test('an attempt that the deadline cuts off does not hide the cause', async () =
   await expect(store.send({ ...request, isRetryable: false })).rejects.toMatchObject(failure);
 });
 
+test('a refused connection explains a cut-off read, but no write that may have been sent', async () => {
+  const [read, write] = [0, 1].map(() =>
+    replicas({ [A]: inTurn(down, silent) }, { timeoutMs: 90 }),
+  );
+  await expect(read?.store.get('k')).rejects.toThrow('ECONNREFUSED');
+  const unknown = { code: 'no_answer', outcome: 'unknown' };
+  await expect(write?.store.put('k', 'v')).rejects.toMatchObject(unknown);
+});
+
 test('a long silence is the cause, whatever the replica said before', async () => {
   const { store } = replicas({ [A]: inTurn(noLeader, silent) });
   await expect(store.get('a')).rejects.toMatchObject({ code: 'no_answer' });
@@ -78,15 +87,15 @@ test.each([silent, broken, problem(504, 'leader_lost')])(
 
 const tokenAfter = (ms: number) => () => pause(ms).then(() => 'any');
 
+function putWithSlowToken(tokenTimeoutMs: number | undefined): Promise<unknown> {
+  const options = { token: tokenAfter(60_000), tokenTimeoutMs };
+  return replicas({ [A]: after(100, written) }, options).store.put('a', '1');
+}
+
 test('with `tokenTimeoutMs`, the wait for a token takes no time from the call', async () => {
-  const put = (tokenTimeoutMs: number | undefined) =>
-    replicas({ [A]: after(100, written) }, { token: tokenAfter(60_000), tokenTimeoutMs }).store.put(
-      'a',
-      '1',
-    );
-  await expect(put(undefined)).rejects.toMatchObject({ code: 'no_token' });
-  await expect(put(30_000)).rejects.toMatchObject({ code: 'no_token' });
-  await expect(put(Infinity)).resolves.toMatchObject({ revision: 5 });
+  await expect(putWithSlowToken(undefined)).rejects.toMatchObject({ code: 'no_token' });
+  await expect(putWithSlowToken(30_000)).rejects.toMatchObject({ code: 'no_token' });
+  await expect(putWithSlowToken(Infinity)).resolves.toMatchObject({ revision: 5 });
 });
 
 test('a write that may have happened is not repeated once its key may be forgotten', async () => {
