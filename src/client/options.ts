@@ -113,7 +113,7 @@ export interface RequestOptions extends CallOptions {
   readonly query?: Query | undefined;
   readonly headers?: Readonly<Record<string, string | undefined>> | undefined;
   readonly body?: string | Uint8Array | undefined;
-  /** The timeout of the first attempt. Defaults to 2 s, and grows with each retry. */
+  /** The timeout of the first attempt. Defaults to 2 s, or more for a large body. Each retry doubles it. */
   readonly attemptMs?: number | undefined;
   /** Deduplicates retries (see `WriteOptions`). Cluster changes have no key, so they retry less. */
   readonly idempotencyKey?: string | false | undefined;

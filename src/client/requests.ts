@@ -72,6 +72,8 @@ export interface RequestsOptions {
 const KEY_BYTES = 16;
 const ATTEMPT_MS = 2_000;
 const MAX_ATTEMPT_MS = 60_000;
+/** A large write takes longer to send and to apply, so its attempts get more time. */
+const BODY_BYTES_PER_MS = 128;
 const FIRST_PAUSE_MS = 50;
 const MAX_PAUSE_MS = 500;
 /** A retry with less time would only turn a refused write into one that may have happened. */
@@ -273,7 +275,8 @@ export class Requests {
       throwIfEnded(endings, outcome);
       const endpoint = this.#endpoints.current;
       const beganMs = performance.now();
-      const limitMs = Math.max(0, Math.min(attemptMs(request, tries), untilMs - beganMs));
+      const wantedMs = attemptMs(request, tries, timeoutMs);
+      const limitMs = Math.max(0, Math.min(wantedMs, untilMs - beganMs));
       const headers = headersOf(request, text);
       const leftMs = Math.min(untilMs - beganMs - limitMs, RETRIED_MS);
       const extraMs = request.isPatient === true ? Math.max(0, leftMs) : (request.waitMs ?? 0);
@@ -281,7 +284,7 @@ export class Requests {
       if (tried.type === 'succeeded') return tried.value;
       const { failed } = tried;
       const tookMs = performance.now() - beganMs;
-      const wasShortened = limitMs < attemptMs(request, tries);
+      const wasShortened = limitMs < wantedMs;
       const cause = causes.add({ endpoint, failed, isWrite, tookMs, wasShortened });
       if (isWrite) outcome = outcomeOfAll(failed, outcome);
       if (outcome === 'unknown') forgottenMs = Math.min(forgottenMs, beganMs + RETRIED_MS);
@@ -464,8 +467,11 @@ export function queryText(query: Query = {}): string {
   return parts.length === 0 ? '' : `?${parts.join('&')}`;
 }
 
-function attemptMs(request: Request, tries: number): number {
-  const longer = (request.attemptMs ?? ATTEMPT_MS) * 2 ** (tries - 1);
+function attemptMs(request: Request, tries: number, timeoutMs: number): number {
+  const sizedMs = ATTEMPT_MS + Math.floor((request.body?.length ?? 0) / BODY_BYTES_PER_MS);
+  // Half of the call's time stays for another replica.
+  const firstMs = request.attemptMs ?? Math.max(ATTEMPT_MS, Math.min(sizedMs, timeoutMs / 2));
+  const longer = firstMs * 2 ** (tries - 1);
   return Math.min(longer, Math.max(MAX_ATTEMPT_MS, request.attemptMs ?? 0));
 }
 
