@@ -42,8 +42,8 @@ export function manyKeysText({ keys, leaderMiB: mib, restartsMs, samples }: Many
   const ratios = ratiosOf(samplesOf(samples, 'put-64', 'grpc'), 'perSecond');
   const failures = samples.reduce((sum, one) => sum + one.failures, 0);
   return (
-    `With ${keys.toLocaleString('en-US')} keys, 64 clients put at ${spreadText(ratios)} times ` +
-    `their rate with the usual number. The leader has ${mib.toFixed(0)} MiB, and a follower is ` +
+    `With ${keys.toLocaleString('en-US')} keys, the rate of puts from 64 clients is ${spreadText(ratios)} times ` +
+    `that in the small store of the other tests. The leader has ${mib.toFixed(0)} MiB, and a follower is ` +
     `ready ${median(restartsMs).toFixed(0)} ms after its restart.` +
     (failures === 0 ? '' : ` ${failures} puts FAILED.`)
   );
