@@ -4,9 +4,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { waitFor } from '../../src/dev/processes/wait.ts';
 import { MAX_NOTE_BYTES } from '../../src/kv/authorship.ts';
 import { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
+import { start } from '../released/replicas.ts';
 import { hasBrowser, type Look, PHONE, sharedBrowser, UiPage, type View } from './support/page.ts';
 import { storeOf } from './support/store.ts';
 
@@ -19,20 +19,13 @@ let cluster: ReplicaCluster;
 const page = () => new UiPage(browser(), cluster);
 const admin = () => storeOf(page(), ADMIN);
 
-const isReady = () =>
-  fetch(`${page().url}/readyz`).then(
-    ({ ok }) => ok || undefined,
-    () => undefined,
-  );
-
 beforeAll(async () => {
   const directory = mkdtempSync(path.join(tmpdir(), 'synod-page-'));
   const adminTokenFile = path.join(directory, 'admin.token');
   writeFileSync(adminTokenFile, ADMIN, { mode: 0o600 });
   const settings = { adminTokenFile, limits: { valueBytes: 4_194_304 } };
   cluster = await ReplicaCluster.create({ replicas: 1, settings, directory });
-  cluster.replica(1).start();
-  await waitFor(isReady, { what: 'readiness', limitMs: 60_000, everyMs: 50 });
+  await start(cluster.replica(1));
   return async () => {
     await cluster.close();
     rmSync(directory, { recursive: true });
@@ -73,39 +66,37 @@ async function draftAs(token: string, key: string): Promise<View> {
   return view;
 }
 
-/** The latest time at which a key can expire, and the earliest, by the test's clock. */
-async function expiryOf(key: string): Promise<{ earliestMs: number; latestMs: number }> {
-  const beforeMs = Date.now();
-  const ttlMs = (await admin().get(key))?.ttlMs ?? Infinity;
-  return { earliestMs: beforeMs + ttlMs, latestMs: Date.now() + ttlMs };
+/** Saves a value over a key that had an hour to live, in a page that seems half an hour old. */
+async function saveLate(key: string, buffer: Buffer): Promise<number | undefined> {
+  await admin().put(key, 'old', { ttlMs: HOUR_MS });
+  const view = await openWith(ADMIN, `keys?key=${key}`);
+  await view.sees('3 B of text');
+  await view.tab.clock.setFixedTime(Date.now() + HOUR_MS / 2);
+  await view.press('Edit');
+  await view.tab.getByRole('radio', { name: 'File' }).check();
+  const file = { name: 'a', mimeType: 'text/plain', buffer };
+  await view.tab.locator('[type=file]').setInputFiles(file);
+  await view.sees('The time at which the key expires stays the same.');
+  const leftMs = (await admin().get(key))?.ttlMs;
+  await view.press('Save');
+  await view.sees('was saved');
+  expect((await admin().get(key))?.bytes.length).toBe(buffer.length);
+  return leftMs;
 }
 
 describe.skipIf(!hasBrowser)('an edit', () => {
-  test.each([
-    { what: 'text', buffer: Buffer.from('new') },
-    { what: 'a value too large for a transaction', buffer: Buffer.alloc(3_500_000) },
-  ])(
-    'does not put off the expiry by the time that the page was open: $what',
-    async ({ buffer }) => {
-      const key = `timed/${buffer.length}`;
-      await admin().put(key, 'old', { ttlMs: HOUR_MS });
-      const before = await expiryOf(key);
-      const view = await openWith(ADMIN, `keys?key=${key}`);
-      await view.sees(/59 min ([0-4]?\d|5[0-4]) s/);
-      await view.press('Edit');
-      await view.tab.getByRole('radio', { name: 'File' }).check();
-      await view.tab
-        .locator('[type=file]')
-        .setInputFiles({ name: 'a', mimeType: 'text/plain', buffer });
-      await view.sees('The time at which the key expires stays the same.');
-      await view.press('Save');
-      await view.sees('was saved');
-      const after = await expiryOf(key);
-      expect((await admin().get(key))?.bytes.length).toBe(buffer.length);
-      expect(after.earliestMs).toBeLessThan(before.latestMs + 4_000);
-      expect(after.latestMs).toBeGreaterThan(before.earliestMs - 1_000);
-    },
-  );
+  test('leaves the expiry as it is, however long the page was open', async () => {
+    const leftMs = await saveLate('timed/small', Buffer.from('new'));
+    const { ttlMs = 0 } = (await admin().get('timed/small')) ?? {};
+    expect(ttlMs).toBeLessThanOrEqual(leftMs ?? 0);
+    expect(ttlMs).toBeGreaterThan(0.9 * HOUR_MS);
+  });
+
+  test('sends what is left of the TTL with a value too large for a transaction', async () => {
+    await saveLate('timed/large', Buffer.alloc(3_500_000));
+    const { ttlMs = 0 } = (await admin().get('timed/large')) ?? {};
+    expect(ttlMs / HOUR_MS).toBeCloseTo(0.5, 1);
+  });
 
   test('keeps the TTL, the content type and the lease of the other writer', async () => {
     const store = admin();
@@ -245,6 +236,38 @@ describe.skipIf(!hasBrowser)('the next person in a tab', () => {
     await enter(view, token);
     await view.sees('was saved');
     expect((await admin().get('hr/renewed'))?.text).toBe('classified draft');
+  });
+});
+
+describe.skipIf(!hasBrowser)('unsaved work', () => {
+  test('is guarded against Back, a reload and a link, until the user agrees', async () => {
+    const view = await openWith(ADMIN, 'locks');
+    const { tab } = view;
+    await view.go('tokens');
+    await view.press('New token');
+    await view.fill('Name', 'guarded');
+    await tab.getByPlaceholder('Prefix').fill('shop/');
+    await tab.locator('dialog [type=submit]').click();
+    const secret = await tab.locator('.notice:focus code').innerText();
+    for (const answer of ['Stay', 'Close']) {
+      await tab.goBack();
+      await view.sees('Leave this screen?');
+      await view.press(answer);
+      await tab.waitForURL(/#\/tokens$/);
+      await view.sees(secret);
+    }
+    const asked = tab.waitForEvent('dialog');
+    await tab.evaluate('setTimeout(() => location.reload())');
+    await (await asked).dismiss();
+    await tab.getByRole('link', { name: 'Keys', exact: true }).click();
+    await view.sees('Leave this screen?');
+    await view.shoot('leave');
+    expect(await view.faults()).toEqual([]);
+    await view.press('Stay');
+    await tab.goBack();
+    await view.sees('Leave this screen?');
+    await view.press('Leave this screen');
+    await tab.getByRole('heading', { name: 'Locks and leases' }).waitFor();
   });
 });
 
