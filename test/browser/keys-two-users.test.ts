@@ -354,7 +354,7 @@ describe.skipIf(!hasBrowser)('a likely slip is pointed out', () => {
     expect(await admin().get('slip/a ')).toBeDefined();
   });
 
-  test('in a search for keys or locks', async () => {
+  test('in a search for keys, locks or quotas', async () => {
     await admin().put('spaced/tea', '');
     await admin().locks.acquire('tea', '1h');
     const view = await openWith(ADMIN, 'keys?prefix=spaced/', { width: 320 });
@@ -367,5 +367,8 @@ describe.skipIf(!hasBrowser)('a likely slip is pointed out', () => {
     await view.press('Remove the space');
     await view.tab.getByRole('heading', { name: 'tea held' }).waitFor();
     expect(await view.tab.getByText('ends with a space').count()).toBe(0);
+    await view.go('quotas');
+    await view.tab.locator('[inputmode=search]').fill('shop/ ');
+    await view.sees('ends with a space');
   });
 });

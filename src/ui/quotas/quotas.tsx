@@ -13,6 +13,7 @@ import { countText } from '../kit/figures.tsx';
 import { useReading } from '../kit/reading.ts';
 import { ReadingState } from '../kit/reading-state.tsx';
 import { READ_ACCESS, READ_CLUSTER, Screen, WRITE_ACCESS } from '../kit/screen.tsx';
+import { StraySpace } from '../kit/stray-space.tsx';
 import { sizeText } from '../../runtime/size-text.ts';
 import { linkToPrefix } from '../keys/key-links.tsx';
 import { byteString, keyText } from '../keys/key-name.ts';
@@ -132,6 +133,7 @@ function QuotaList(): JSX.Element {
           </button>
         )}
       </div>
+      <StraySpace typed={search.value} onTrim={(trimmed) => (search.value = trimmed)} />
       <ReadingState of={list} />
       {list.value !== undefined && <QuotaTable quotas={found} onChange={ask} />}
       {found.length > SHOWN_QUOTAS && <p>{text.more(countText(found.length - SHOWN_QUOTAS))}</p>}
