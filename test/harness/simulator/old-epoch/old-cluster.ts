@@ -109,7 +109,8 @@ export class OldCluster {
   #drawKind({ membership, storage }: Acceptor): StateKind {
     const { plan, random } = this.#options;
     if (plan.oldLevel >= ENGINE_LEVEL) return 'engine';
-    if (levelOf(membership) < ENGINE_LEVEL || storage.flushedUpTo === 0) return 'legacy';
+    if (storage.flushedUpTo === 0) return 'empty';
+    if (levelOf(membership) < ENGINE_LEVEL) return 'legacy';
     return random.pick(['legacy', 'migrating', 'migrating', 'engine']);
   }
 

@@ -30,7 +30,8 @@ import type { Random } from '../random.ts';
 export const ENGINE_LEVEL = 4;
 const LINEAGE_LEVEL = 6;
 
-export type StateKind = 'engine' | 'legacy' | 'migrating';
+/** An `empty` state has never been flushed, so it has no format and nothing to convert. */
+export type StateKind = 'empty' | 'engine' | 'legacy' | 'migrating';
 
 export class OldStorage {
   readonly #plan: Plan;
