@@ -4,7 +4,6 @@
  */
 import { useEffect } from 'preact/hooks';
 import { pause } from '../../client/cutoff.ts';
-import { SynodError } from '../../client/errors.ts';
 import type { Key } from '../../client/names.ts';
 import { client } from '../kit/connection.ts';
 import { type Reading, useReading } from '../kit/reading.ts';
@@ -45,17 +44,16 @@ export function useLiveReading<State extends FolderState>(
     const startMs = performance.now();
     return { ...(await read(signal)), readAtMs: Date.now(), tookMs: performance.now() - startMs };
   });
-  const { again, failure, value } = reading;
+  const { again, value } = reading;
   useEffect(() => {
-    const mayPass = failure instanceof SynodError && failure.retryable;
-    if (followed === undefined || (value === undefined && !mayPass)) return undefined;
+    if (followed === undefined || value === undefined) return undefined;
     const ending = new AbortController();
     void whileVisible(ending.signal, async (signal) => {
-      await (value === undefined ? pause(MIN_REST_MS, signal) : outdated(followed, value, signal));
+      await outdated(followed, value, signal);
       if (!signal.aborted) again();
     });
     return () => ending.abort();
-  }, [subject, followed === undefined, value, failure]);
+  }, [subject, followed === undefined, value]);
   return reading;
 }
 
