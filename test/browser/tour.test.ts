@@ -22,7 +22,9 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-test.skipIf(!hasBrowser)('the web UI works over TLS in Chromium', () => tour(chromium(), 'one'));
+test.skipIf(!hasBrowser)('the web UI works over TLS in Chromium', async () => {
+  expect(await tour(chromium(), 'one')).toEqual([]);
+});
 
 test.skipIf(FIREFOX === undefined)('the web UI works over TLS in Firefox', async () => {
   const browser = await firefox.launch({
@@ -34,10 +36,11 @@ test.skipIf(FIREFOX === undefined)('the web UI works over TLS in Firefox', async
     firefoxUserPrefs: { 'network.dns.disabled': true },
   });
   onTestFinished(() => browser.close());
-  await tour(browser, 'two');
+  expect(await tour(browser, 'two')).toEqual([]);
 });
 
-async function tour(browser: Browser, name: string): Promise<void> {
+/** Resolves to the faults of the last screen. */
+async function tour(browser: Browser, name: string): Promise<readonly string[]> {
   cluster.heal();
   await using store = cluster.admin();
   const key = `${name}/colour`;
@@ -83,7 +86,7 @@ async function tour(browser: Browser, name: string): Promise<void> {
   await cluster.kill(3);
   await view.sees('Replica 3 does not answer.');
   await study(view);
-  expect(await view.faults()).toEqual([]);
+  return view.faults();
 }
 
 /** The course runs Paxos in the page, and a lab runs the student's code in a worker. */

@@ -22,6 +22,8 @@ function recipe(name: string, page = 'docs/guide/containers.md'): string {
   return rest.slice(0, rest.indexOf('```')).replaceAll('synod_', 'synod-test_');
 }
 
+const anyReplica = (text = ''): string => text.replaceAll(/:76[012]0/g, '');
+
 /** The reason to skip these tests, or `undefined`. */
 async function findObstacle(): Promise<string | undefined> {
   const version = await runProgram('docker', ['compose', 'version', '--short']);
@@ -109,7 +111,6 @@ describe('docker-compose.yml on a real engine', () => {
 
   test("the README's fault script gives the README's verdict", { timeout: LIMIT_MS }, async () => {
     const [, verdict] = /^```text\n([^]*?)^```$/m.exec(readFileSync('README.md', 'utf8')) ?? [];
-    const anyReplica = (text = '') => text.replaceAll(/:76[012]0/g, '');
     expect(verdict).toMatch(/PASSED\n$/);
     expect(anyReplica(await succeeds(recipe('docker', 'README.md')))).toContain(
       anyReplica(verdict),
