@@ -247,6 +247,6 @@ test('the audit log has the note of a write that makes no revision', async () =>
   for (const words of commands) {
     const note = `为了 ${words.slice(0, 2).join(' ')}`;
     await admin.output(...words, '--note', note);
-    await until(() => cluster.replica(1).wholeLog().includes(`"note":"${note}"`));
+    await expect.poll(() => cluster.replica(1).wholeLog()).toContain(`"note":"${note}"`);
   }
 });
