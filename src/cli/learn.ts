@@ -1,6 +1,6 @@
 /** `synod learn`: opens, saves or prints the Paxos course, or runs a live demo. */
 import { nearestOf } from '../config/nearest-name.ts';
-import { BY_HAND, CATALOGUE } from '../course/catalogue.ts';
+import { CATALOGUE } from '../course/catalogue.ts';
 import { STORIES } from '../course/engine/stories.ts';
 import type { Language } from '../course/engine/words.ts';
 import { openInBrowser } from '../course/terminal/browser.ts';
@@ -23,7 +23,7 @@ export interface LearnOptions {
 
 const SCENARIOS = new Map([
   ...CATALOGUE.map(({ name, title }) => [name, title.en] as const),
-  ...BY_HAND.map(({ name }) => [name, 'five running machines to crash and cut off'] as const),
+  ['sandbox', 'five running machines to crash and cut off'],
 ]);
 const VIEWS = new Map([
   ['labs', 'five exercises: repair a broken acceptor, proposer or learner'],
@@ -119,6 +119,8 @@ function scriptOf(wanted: string | undefined): string {
 
 function fragmentOf(name: string | undefined): string {
   if (name === undefined) return '';
+  // Without a step, this address would open the five running machines too.
+  if (name === 'sandbox-log') return '#/learn/sandbox-log?step=0';
   return VIEWS.has(name) ? `#/${name}` : `#/learn/${name}`;
 }
 

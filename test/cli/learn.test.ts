@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type LearnOptions, requestOf } from '../../src/cli/learn.ts';
+import { type LearnOptions, listScenarios, requestOf } from '../../src/cli/learn.ts';
 import { parsedCommand } from './parsed-command.ts';
 
 function read(line: string) {
@@ -10,12 +10,22 @@ function read(line: string) {
 test.each([
   ['many', { type: 'open', fragment: '#/learn/many' }],
   ['sandbox', { type: 'open', fragment: '#/learn/sandbox' }],
+  ['sandbox-log', { type: 'open', fragment: '#/learn/sandbox-log?step=0' }],
   ['runs', { type: 'open', fragment: '#/runs' }],
   ['--save a.html', { type: 'save', fragment: '', file: 'a.html', replaces: false }],
   ['many --print --lang zh', { type: 'print', language: 'zh-CN' }],
   ['one-way --data here', { type: 'demo', name: 'one-way', data: 'here' }],
 ])('synod learn %s', (line, request) => {
   expect(read(line)).toMatchObject(request);
+});
+
+test('the help tells the two sandboxes apart', () => {
+  let help = '';
+  const command = parsedCommand(['learn']);
+  listScenarios(command);
+  command.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
+  expect(help).toMatch(/sandbox +five running machines/);
+  expect(help).toMatch(/sandbox-log +By hand: a log/);
 });
 
 test.each([
