@@ -111,34 +111,36 @@ describe.skipIf(!hasBrowser)('the course', () => {
     expect(await tab.getByRole('row', { name: /^R2 suspect 2/ }).count()).toBe(1);
   });
 
-  test.each(['en', 'zh-CN'] as const)(
-    'fits old disks and new members on a phone: %s',
-    async (language) => {
-      const view = await page().open('learn', { language, width: 375 });
-      for (const chapter of ['disks', 'members']) {
-        const figure = view.tab.locator(`section:has(#course-${chapter}) figure`);
-        for (const run of [0, 1]) {
-          await figure.getByRole('button').nth(run).click();
-          await toEnd(figure);
-          const log = figure.locator('.course-grid .scroll');
-          expect(await log.evaluate((one) => one.scrollWidth - one.clientWidth)).toBe(0);
-          const overhang = await figure.locator('svg:has(.machines-machine)').evaluate((svg) => {
-            const { left, right } = svg.getBoundingClientRect();
-            const machines = [...svg.querySelectorAll('.machines-machine')];
-            const boxes = machines.map((one) => one.getBoundingClientRect());
-            return Math.max(...boxes.flatMap((box) => [left - box.left, box.right - right]));
-          });
-          expect(overhang, 'the logs of the machines').toBeLessThanOrEqual(0);
-        }
+  test.each([
+    ['en', 375],
+    ['zh-CN', 375],
+    ['en', 1280],
+    ['zh-CN', 1280],
+  ] as const)('fits old disks and new members: %s, %i px', async (language, width) => {
+    const view = await page().open('learn', { language, width });
+    for (const chapter of ['disks', 'members']) {
+      const figure = view.tab.locator(`section:has(#course-${chapter}) figure`);
+      for (const run of [0, 1]) {
+        await figure.getByRole('button').nth(run).click();
+        await toEnd(figure);
+        const log = figure.locator('.course-grid .scroll');
+        expect(await log.evaluate((one) => one.scrollWidth - one.clientWidth)).toBe(0);
+        const overhang = await figure.locator('svg:has(.machines-machine)').evaluate((svg) => {
+          const { left, right } = svg.getBoundingClientRect();
+          const machines = [...svg.querySelectorAll('.machines-machine')];
+          const boxes = machines.map((one) => one.getBoundingClientRect());
+          return Math.max(...boxes.flatMap((box) => [left - box.left, box.right - right]));
+        });
+        expect(overhang, 'the logs of the machines').toBeLessThanOrEqual(0);
       }
-      for (const name of ['suspect', 'two-majorities']) {
-        const scenario = await page().open(`learn/${name}`, { language, width: 375 });
-        await scenario.tab.getByRole('slider').press('End');
-        await scenario.shoot(name);
-        expect([name, ...(await scenario.faults())]).toEqual([name]);
-      }
-    },
-  );
+    }
+    for (const name of ['suspect', 'two-majorities']) {
+      const scenario = await page().open(`learn/${name}`, { language, width });
+      await scenario.tab.getByRole('slider').press('End');
+      await scenario.shoot(name);
+      expect([name, ...(await scenario.faults())]).toEqual([name]);
+    }
+  });
 
   test('lets different values win the first figure, which has no ballots and no links', async () => {
     const { tab } = await page().open('learn');
