@@ -64,6 +64,8 @@ describe.skipIf(!hasBrowser)('the sample', () => {
     expect(await sentence(view)).toBe('R1 赢得选举，以编号 3.1 担任领导者。');
     expect(await tab.locator('.lanes [aria-current]').textContent()).toContain('★');
     expect((await tab.locator('.runs-elections').getAttribute('d'))?.match(/M/g)).toHaveLength(2);
+    expect(await stepText(view)).toMatch(/R1 领导者 3\.1\s+已获得多数派的承诺/);
+    expect((await rows(view)).filter((row) => /[.。][.,]/.test(row))).toEqual([]);
     await press(view, '上一次选举');
     await tab.getByRole('searchbox').fill('选举 ');
     await view.sees('显示 2 步');

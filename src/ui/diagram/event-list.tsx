@@ -6,6 +6,7 @@ import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
 import type { DrawnEvent } from './drawing.ts';
 import type { Layout, PlacedRow } from './layout.ts';
+import { spokenSentence } from './spoken.ts';
 
 const TEXT = texts(
   {
@@ -82,14 +83,11 @@ function EventText({ row: { event } }: { readonly row: PlacedRow }): JSX.Element
 function spoken(event: DrawnEvent): string {
   const { end, from, mark, on, reason, text, time } = event;
   const words = TEXT.value;
-  return [
+  return spokenSentence([
     time,
     from === undefined ? text : words.message(text, from, on),
     end === undefined ? undefined : words[end],
     end !== undefined && reason === words[end] ? undefined : reason,
     mark?.text,
-  ]
-    .filter((part) => part !== undefined)
-    .join(', ')
-    .concat('. ');
+  ]);
 }

@@ -38,6 +38,12 @@ export interface ClusterState {
   readonly faults: ReadonlyMap<number, string>;
 }
 
+/** Why a replica refused a ballot, and the ballot that it had promised. */
+export interface Refusal {
+  readonly why: 'outbid' | 'leads' | 'follows' | 'backs' | 'started' | 'waits';
+  readonly promised: string;
+}
+
 export interface Step extends Pick<DrawnEvent, 'on' | 'from' | 'text' | 'end' | 'phase'> {
   readonly kind: Kind;
   /** Selects the template in `sentences.ts` that describes this step. */
@@ -55,6 +61,7 @@ export interface Step extends Pick<DrawnEvent, 'on' | 'from' | 'text' | 'end' | 
   /** Why a message was lost, or `repeated` if it is a duplicate. */
   readonly note?: 'chance' | 'cut' | 'down' | 'repeated';
   readonly detail?: string;
+  readonly refusal?: Refusal;
 }
 
 export interface Recording {

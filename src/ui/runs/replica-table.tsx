@@ -18,7 +18,6 @@ const TEXT = texts(
       chosen: 'Chosen',
       applied: 'Applied',
     },
-    roles: new Map<string, string>(),
   },
   {
     title: '各副本的状态',
@@ -32,11 +31,6 @@ const TEXT = texts(
       chosen: '已选定',
       applied: '已应用',
     },
-    roles: new Map([
-      ['leader', '领导者'],
-      ['follower', '跟随者'],
-      ['candidate', '候选者'],
-    ]),
   },
 );
 
@@ -87,7 +81,6 @@ export function ReplicaTable({ cursor }: CursorProps): JSX.Element {
 function cellText(column: keyof ReplicaState, state: ReplicaState = {}): string {
   const { life = 'up', role = '–' } = state;
   if (column !== 'role') return String(state[column] ?? '–');
-  return life === 'up'
-    ? (TEXT.value.roles.get(role) ?? role)
-    : STEP_WORDS[language.value].lives[life];
+  const words = STEP_WORDS[language.value];
+  return life === 'up' ? words.recorded(role) : words.lives[life];
 }

@@ -15,6 +15,8 @@ export function matcherOf(search: string, words: StepWords): (step: Step) => boo
     const { atMs, detail, from, kind, note, on, state, text, topic } = step;
     if (has(from === undefined ? `${on} ${text}` : `${from} → ${on} ${text}`) || has(detail))
       return true;
+    if (from === undefined && has(`${on} ${words.recorded(text)}`)) return true;
+    if (detail !== undefined && has(words.recorded(detail))) return true;
     if (kind === 'chosen' && (has(words.chosen(text)) || has(words.quorum))) return true;
     if (note !== undefined && has(words.notes[note])) return true;
     if (LIFE_TOPICS.has(topic) && has(words.lives[state.replicas[on]?.life ?? 'up'])) return true;

@@ -1,6 +1,6 @@
-/** Describes each recorded step in one sentence. Text quoted from the trace is not translated. */
+/** Describes each recorded step in words. Text quoted from the trace is not translated. */
 import type { Language } from '../../course/engine/words.ts';
-import type { Step } from './recording.ts';
+import type { Refusal, Step } from './recording.ts';
 
 /** Values for a sentence template. `from` is the sender, and `on` is where the step happens. */
 type Parts = Readonly<Record<'from' | 'on' | 'ballot' | 'slot' | 'quote' | 'client', string>>;
@@ -272,7 +272,30 @@ export function sentenceOf(step: Step, language: Language): string {
   ];
   const fate = end === 'under way' ? end : note;
   const [englishFate, chineseFate] = fate === undefined ? ['', ''] : FATES[fate];
-  return language === 'en' ? `${english}${englishFate}.` : `${chinese}${chineseFate}。`;
+  const [englishWhy, chineseWhy] = step.refusal === undefined ? ['', ''] : reason(step.refusal);
+  return language === 'en'
+    ? `${english}${englishFate}.${englishWhy}`
+    : `${chinese}${chineseFate}。${chineseWhy}`;
+}
+
+function reason({ promised, why }: Refusal): readonly [english: string, chinese: string] {
+  if (why === 'outbid')
+    return [` It has promised a higher one, ${promised}.`, `它已承诺了更大的编号 ${promised}。`];
+  const reasons = {
+    leads: ['It is the leader itself', '它自己就是领导者'],
+    follows: ['It has recently heard from its leader', '它不久前还收到过领导者的消息'],
+    backs: [
+      `It has just promised ${promised}, and gives that candidate time to win`,
+      `它刚承诺了 ${promised}，要给那位候选者留出当选的时间`,
+    ],
+    started: ['It has just started, and a leader may be alive', '它刚刚启动，而领导者可能仍在运行'],
+    waits: ['It still waits for an earlier leader or candidate', '它还在等先前的领导者或候选者'],
+  } as const;
+  const [english, chinese] = reasons[why];
+  return [
+    ` ${english}. Refusing even a higher ballot is safe, and keeps leadership stable.`,
+    `${chinese}。即使编号更大，拒绝也是安全的，还能让领导权保持稳定。`,
+  ];
 }
 
 function command(text: string): readonly [english: string, chinese: string] {

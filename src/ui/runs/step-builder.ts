@@ -24,6 +24,7 @@ import {
   type ReplicaState,
   type Step,
 } from './recording.ts';
+import { Refusals } from './refusals.ts';
 
 const MAX_REPLICAS = 64;
 /** Maps a client call's outcome to its description template. Other outcomes use a generic one. */
@@ -43,6 +44,7 @@ export class StepBuilder {
   /** Sent messages by number. A message can produce several steps, one per delivery or loss. */
   readonly #messages = new Map<number, NewStep>();
   readonly #underWay = new Set<NewStep>();
+  readonly #refusals = new Refusals();
   #state: ClusterState = { replicas: {}, faults: new Map() };
   #atMs = 0;
 
@@ -122,11 +124,16 @@ export class StepBuilder {
   }
 
   #sent(event: Fields): void {
+    const from = this.#laneIn(event, 'from');
+    const body = fieldsIn(event, 'body');
     const message = {
-      from: this.#laneIn(event, 'from'),
+      from,
       on: this.#laneIn(event, 'to'),
       sent: { atMs: this.#atMs, after: this.#steps.length - 1 },
-      ...describeMessage(fieldsIn(event, 'body')),
+      ...describeMessage(body),
+      ...(body['type'] === 'rejected' && {
+        refusal: this.#refusals.of(from, textIn(body, 'ballot'), textIn(body, 'promised')),
+      }),
     };
     this.#messages.set(numberIn(event, 'message'), message);
     this.#underWay.add(message);
@@ -284,6 +291,7 @@ export class StepBuilder {
         replicas: { ...replicas, [step.on]: { ...replicas[step.on], ...change } },
       };
     }
+    this.#refusals.see(step);
     this.#kinds.add(step.kind);
     this.#steps.push({ atMs: this.#atMs, state: this.#state, ...step });
   }

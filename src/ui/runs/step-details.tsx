@@ -26,6 +26,7 @@ const LATEST_FAULTS = 3;
 export function StepDetails({ cursor }: CursorProps): JSX.Element {
   const { atMs, detail, from, note, on, sent } = cursor.step;
   const words = TEXT.value;
+  const shownDetail = STEP_WORDS[language.value].recorded(detail ?? '');
   return (
     <>
       <section class="card runs-step" tabIndex={0} aria-label={words.current}>
@@ -39,8 +40,8 @@ export function StepDetails({ cursor }: CursorProps): JSX.Element {
           </p>
         )}
         {detail && (
-          <p class="mono runs-detail" lang="en">
-            {detail}
+          <p class="mono runs-detail" lang={shownDetail === detail ? 'en' : undefined}>
+            {shownDetail}
           </p>
         )}
         {sent !== undefined && (
@@ -63,7 +64,8 @@ export function StepDetails({ cursor }: CursorProps): JSX.Element {
 }
 
 function titleOf({ kind, text }: Step): string {
-  return kind === 'chosen' || kind === 'violation' ? STEP_WORDS[language.value][kind](text) : text;
+  const words = STEP_WORDS[language.value];
+  return kind === 'chosen' || kind === 'violation' ? words[kind](text) : words.recorded(text);
 }
 
 /** The simulator does not record when a fault ends, so its latest faults are listed instead. */

@@ -1,10 +1,13 @@
-/** Translated labels for recorded steps. Strings quoted from a trace are always in English. */
+/** Translated labels for recorded steps. */
 import type { Language } from '../../course/engine/words.ts';
 import type { Step } from './recording.ts';
 import { sentenceOf } from './sentences.ts';
+import { inChinese } from './trace-chinese.ts';
 
 const ENGLISH = {
   sentence: (step: Step) => sentenceOf(step, 'en'),
+  /** A role, or a step's title or details, as the viewer shows it. */
+  recorded: (text: string) => text,
   lives: { up: 'up', down: 'down', silent: 'no answer' },
   notes: {
     chance: 'dropped',
@@ -23,6 +26,7 @@ export const STEP_WORDS: Readonly<Record<Language, StepWords>> = {
   en: ENGLISH,
   'zh-CN': {
     sentence: (step) => sentenceOf(step, 'zh-CN'),
+    recorded: inChinese,
     lives: { up: '运行中', down: '已停止', silent: '无响应' },
     notes: { chance: '丢包', cut: '链路已断开', down: '接收方已停止', repeated: '重复消息' },
     quorum: '凑齐多数派',

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { spokenSentence } from '../../../src/ui/diagram/spoken.ts';
 import { Cursor } from '../../../src/ui/runs/cursor.ts';
 import { excerptOf, stepsAround } from '../../../src/ui/runs/excerpt.ts';
 import { FIRST_FILTER, shownSteps } from '../../../src/ui/runs/filter.ts';
@@ -22,6 +23,7 @@ function fileOf(events: readonly object[], change: object = {}): string {
 }
 
 const read = (text: string) => readTrace(new Blob([text]));
+const readSample = () => read(readFileSync('src/ui/runs/sample-run.jsonl', 'utf8'));
 const at = (replica: number, what: string, more = {}) => ({
   type: 'replica',
   replica,
@@ -130,7 +132,7 @@ test.each([
 });
 
 test.each(Object.entries(STEP_WORDS))('each text of a row finds it, in %s', async (_, words) => {
-  const recording = await read(readFileSync('src/ui/runs/sample-run.jsonl', 'utf8'));
+  const recording = await readSample();
   const missed = recording.steps.flatMap((step, index) => {
     const {
       facts = [],
@@ -152,6 +154,77 @@ test.each(Object.entries(STEP_WORDS))('each text of a row finds it, in %s', asyn
   });
   expect(missed).toEqual([]);
 });
+
+test.each([
+  ['follower', '跟随者'],
+  ['candidate 1.2', '候选者 1.2'],
+  ['R3 leader 2.3', 'R3 领导者 2.3'],
+  ['a quorum promised', '已获得多数派的承诺'],
+  ['on disk', '已写入磁盘'],
+])('a search for %s finds the same steps as %s', async (english, chinese) => {
+  const { steps } = await readSample();
+  const found = shownSteps(steps, { ...FIRST_FILTER, search: english }, STEP_WORDS.en);
+  expect(found).not.toEqual([]);
+  expect(shownSteps(steps, { ...FIRST_FILTER, search: chinese }, STEP_WORDS['zh-CN'])).toEqual(
+    found,
+  );
+});
+
+test('what the replicas do in the sample is shown in Chinese', async () => {
+  const { steps } = await readSample();
+  const shown = steps
+    .filter(({ kind }) => ['role', 'storage', 'fault'].includes(kind))
+    .flatMap(({ detail = '', text, topic }) => (topic === 'voted' ? [text] : [text, detail]))
+    .map(STEP_WORDS['zh-CN'].recorded);
+  expect(shown.filter((text) => /[a-z]/.test(text))).toEqual([]);
+});
+
+test('the sample says why a higher ballot is refused', async () => {
+  const { steps } = await readSample();
+  const refused = steps.filter(({ topic }) => topic === 'rejected');
+  expect(refused.slice(-2).map(STEP_WORDS.en.sentence)).toEqual([
+    'R3 refuses ballot 1.2 of R2. It has promised a higher one, 2.3.',
+    'R1 refuses ballot 2.3 of R3. It has just promised 1.2, and gives that candidate time to win. Refusing even a higher ballot is safe, and keeps leadership stable.',
+  ]);
+});
+
+const follows = at(1, 'role', { role: 'follower', ballot: '9.2', text: 'heard a leader' });
+
+test.each([
+  ['a higher one, 11.2', '更大的编号 11.2', '11.2', follows],
+  [
+    'is the leader itself',
+    '自己就是领导者',
+    '9.1',
+    at(1, 'role', { role: 'leader', ballot: '9.1' }),
+  ],
+  ['heard from its leader', '领导者的消息', '9.2', follows],
+  ['just promised 9.2', '刚承诺了 9.2', '9.2', at(1, 'durable', { ballot: '9.2' })],
+  ['just started', '刚刚启动', '9.2', at(1, 'boot')],
+  ['still waits', '还在等', '9.1', at(1, 'durable', { ballot: '9.1' })],
+])(
+  'a refusal gives the reason of when it was sent: %s',
+  async (english, chinese, promised, before) => {
+    const body = { type: 'rejected', ballot: '10.3', promised };
+    const { steps } = await read(
+      fileOf([
+        before,
+        { type: 'sent', message: 1, from: 1, to: 3, body },
+        at(1, 'role', { role: 'candidate', ballot: '12.1' }),
+        { type: 'delivered', message: 1 },
+      ]),
+    );
+    expect(steps.map(STEP_WORDS.en.sentence).at(-1)).toContain(english);
+    expect(steps.map(STEP_WORDS['zh-CN'].sentence).at(-1)).toContain(chinese);
+  },
+);
+
+test.each(['R1 starts.', 'R1 starts。', 'R1 starts'])(
+  '"%s" is spoken with one full stop',
+  (text) => {
+    expect(spokenSentence(['0.1 s', text, undefined])).toBe('0.1 s, R1 starts. ');
+  },
+);
 
 test('a long search lets other work run, and a newer one replaces it', async () => {
   const cursor = new Cursor(
