@@ -435,7 +435,8 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
 export function setupOf({ spec }: Route, status: number): ResponseSetup {
   const setup = OF_OPERATION[spec.id]?.[status] ?? COMMON_PROBLEMS[status];
   if (setup === undefined) throw new Error(`how is ${spec.id} brought to response ${status}?`);
-  return setup;
+  // The outcome of a dry run is never unknown.
+  return status === 504 && spec.example.query === '?dryRun' ? { ...setup, query: '' } : setup;
 }
 
 /** The bytes of the request: the example of the operation with the changes of the setup. */
