@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { PutOptions } from '../../src/client/client.ts';
 import { BOOLEAN_TYPE } from '../../src/kv/literal-types.ts';
+import { submitUnconfirmed } from './support/lost-response.ts';
 import { hasBrowser, sharedPage, type View, PHONE } from './support/page.ts';
 import { storeOf } from './support/store.ts';
 
@@ -32,6 +33,36 @@ describe.skipIf(!hasBrowser)('the editor', () => {
     await view.press('Save');
     await view.sees('was saved');
     expect((await store.get('plain'))?.text).toBe('two');
+  });
+
+  test.each(['Escape', 'Control+Enter'])(
+    'finds an unconfirmed save applied after %s',
+    async (press) => {
+      const [store, key] = [storeOf(page()), `unconfirmed-${press.length}`];
+      await store.put(key, 'one');
+      const view = await edit(key);
+      await view.fill('Value', 'two');
+      await view.fill('Time to live', '1h');
+      await submitUnconfirmed(view);
+      await view.tab.keyboard.press(press);
+      await view.sees('was saved');
+      expect(await view.tab.getByText('Your draft').count()).toBe(0);
+      expect(await store.get(key)).toMatchObject({ text: 'two', version: 2 });
+    },
+  );
+
+  test.each([
+    ['type', { contentType: 'text/html' }],
+    ['lifetime', { ttlMs: 3_600_000 }],
+  ] as const)('reports a conflict if only the %s differs', async (key, options) => {
+    const store = storeOf(page());
+    await store.put(key, 'one');
+    const view = await edit(key);
+    view.expectFailures(412);
+    await view.fill('Value', 'two');
+    await store.put(key, 'two', options);
+    await view.press('Save');
+    await view.sees('Nothing was saved');
   });
 
   test('saves a value under the longest key', async () => {

@@ -7,7 +7,7 @@ import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { sourceOf } from '../../client/bytes.ts';
-import { ConditionFailed } from '../../client/errors.ts';
+import { ConditionFailed, SynodError } from '../../client/errors.ts';
 import type { Item } from '../../client/item.ts';
 import { apiDuration } from '../app/amounts.ts';
 import { Dialog } from '../app/dialog.tsx';
@@ -22,8 +22,16 @@ import { send } from '../kit/connection.ts';
 import { NoteField, noteOf } from '../kit/note-field.tsx';
 import { TtlField } from '../kit/ttl-field.tsx';
 import type { EditorHandle } from '../editor/editor.tsx';
+import { savedAs } from './attempt.ts';
 import { Conflict } from './conflict.tsx';
-import { type Edit, type Fields, forgetSaved, keepDraft } from './edits.tsx';
+import {
+  type Edit,
+  type Fields,
+  forgetSaved,
+  keepAttempt,
+  keepDraft,
+  openAttempt,
+} from './edits.tsx';
 import { isJsonType, isMeantAsJson, type JsonProblem, jsonProblem } from './json-text.ts';
 import { keyText } from './key-name.ts';
 import { type KeyState, readKey } from './key-reader.ts';
@@ -179,15 +187,19 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
       verdict.value = 'refused';
       return;
     }
+    const attempt = { put, bytes, sentAtMs: openAttempt(edit)?.sentAtMs ?? Date.now() };
     try {
       // Build the request anew, because what is left of a TTL has shrunk since it was shown.
       const result = await send(putRequest(put, bytes));
-      forgetSaved(fields);
-      onClose({ type: 'saved', name: put.key, result });
+      finish({ type: 'saved', name: put.key, result });
     } catch (error) {
+      if (error instanceof SynodError && error.outcome === 'unknown')
+        keepAttempt(edit, attempt, fields);
       if (!(error instanceof ConditionFailed)) throw error;
       const present = await readKey(put.key);
       if (key.peek() !== put.key) return;
+      const written = savedAs(attempt, present);
+      if (written !== undefined) return finish(written);
       const isUntouched =
         restores === undefined &&
         seen !== undefined &&
@@ -196,6 +208,11 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
       if (isUntouched && present.item !== undefined) draft.value = draftOf(present.item.bytes);
       conflict.value = present;
     }
+  }
+
+  function finish(written: Written): void {
+    forgetSaved(fields);
+    onClose(written);
   }
 
   function showProblem(): void {

@@ -104,7 +104,7 @@ export function KeyList({ search }: { readonly search: Search }): JSX.Element {
           <FolderDeletedNotice {...now} />
         </Undoable>
       )}
-      {now?.type !== 'editing' && <UnsavedDrafts onResume={open} />}
+      {now?.type !== 'editing' && <UnsavedDrafts onResume={open} onSaved={close} />}
       <FolderTabs prefix={prefix} canFollow={part === ''}>
         {isWholeFolder(search) && typeof count === 'number' && (
           <span class="badge">{keysText(count)}</span>

@@ -82,7 +82,7 @@ export function KeyPage({ name }: { readonly name: Key }): JSX.Element {
           <WrittenNotice written={now} />
         </Undoable>
       )}
-      {now?.type !== 'editing' && <UnsavedDrafts onResume={open} />}
+      {now?.type !== 'editing' && <UnsavedDrafts onResume={open} onSaved={close} />}
       <div class="row buttons">
         {mayWrite && (
           <button type="button" class="primary" onClick={() => open(editOf(name, read))}>
