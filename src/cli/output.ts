@@ -90,6 +90,11 @@ export class Output {
     return this.isTerminal ? printable(text) : text.replaceAll(/[\t\n]/g, printable);
   }
 
+  /** On a terminal, quotes a name that begins or ends with a space, which would not show. */
+  name(text: string): string {
+    return this.isTerminal && text !== text.trim() ? `"${text}"` : text;
+  }
+
   /** Prints one line of fields, separated by spaces on a terminal and by tabs otherwise. */
   fields(...fields: readonly string[]): void {
     this.line(this.#joined(fields));

@@ -440,7 +440,9 @@ export function failureOf(error: SynodError, undone: string): CommandError {
   const reason = error.reasonCode;
   const detail = hasCode(reason, 'right_missing')
     ? error.detail.replace('GET /v1/access/self', '"synod access self"')
-    : error.detail.replace(': send it as `Authorization: Bearer TOKEN`', '');
+    : error.detail
+        .replace(': send it as `Authorization: Bearer TOKEN`', '')
+        .replace('POST /v1/access/tokens/NAME/renew', '"synod access renew NAME"');
   const failed = (exit: number, text = `${undone}: ${detail}`, hints: readonly string[] = []) =>
     new CommandError(exit, text, hints, error);
   if (code === 'key_not_found') return failed(EXIT.noKey);

@@ -324,7 +324,7 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
     await view.fill('Name', 'taken');
     await view.fill('Requests a second', '');
     await view.press('Create the token');
-    await view.sees('Choose another name, or renew that token.');
+    await view.sees('There is a token with this name: choose another name, or renew that token.');
     const { tokens } = await storeOf(page(), ADMIN).auth.status();
     expect(tokens.find(({ name }) => name === 'taken')?.rules).toEqual([]);
   });

@@ -6,6 +6,7 @@ import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
 import { start } from '../released/replicas.ts';
+import { submitUnconfirmed } from './support/lost-response.ts';
 import { hasBrowser, type Look, PHONE, sharedBrowser, UiPage, type View } from './support/page.ts';
 import { storeOf } from './support/store.ts';
 
@@ -221,6 +222,37 @@ describe.skipIf(!hasBrowser)('an admin', () => {
     await view.press('I have saved it');
     await leave();
     await view.sees('A write that would exceed a quota');
+  });
+
+  test('is warned of a space at an end of a prefix, and sees it afterwards', async () => {
+    const view = await open('tokens');
+    await view.press('New token');
+    await view.fill('Name', 'spaced');
+    await view.tab.getByPlaceholder('Prefix').fill(' app/');
+    await view.sees('The prefix begins or ends with a space');
+    await view.shoot('token-space');
+    await view.press('Remove the space');
+    await confirm(view);
+    expect((await tokenNamed('spaced'))?.rules).toEqual([{ allow: 'read', keys: 'app/' }]);
+    await view.press('I have saved it');
+    await view.go('quotas');
+    await view.press('New quota');
+    await view.fill('Prefix', 'app/ ');
+    await view.sees('The prefix begins or ends with a space');
+    await confirm(view);
+    await view.go('log');
+    await view.sees(String.raw`quotaSet app/\x20`);
+  });
+
+  test('is told to renew a token that an unconfirmed attempt has created', async () => {
+    const view = await open('tokens');
+    await view.press('New token');
+    await view.fill('Name', 'unconfirmed');
+    await view.tab.getByLabel('All of them').check();
+    await submitUnconfirmed(view);
+    await view.press('Create the token');
+    await view.sees('Your earlier attempt probably created this token');
+    expect(await view.tab.getByRole('alert').innerText()).not.toContain('another name');
   });
 
   test('is warned of a new quota below the usage', async () => {

@@ -72,6 +72,17 @@ test('set warns that * is not a wildcard', async () => {
   expect(await run(user, setQuota, 'shop/', { keys: '1' })).not.toContain('Warning');
 });
 
+test.each(['c/ ', ' c/'])(
+  'set warns of the space in "%s", and a terminal shows it',
+  async (prefix) => {
+    const user = { endpoints: (await startStore()).url };
+    const said = await run({ ...user, isTerminal: true }, setQuota, prefix, { keys: '1' });
+    expect(said).toContain(`Warning: the prefix "${prefix}" begins or ends with a space`);
+    expect(said).toContain(`\n"${prefix}"  `);
+    expect(await run(user, setQuota, prefix, { keys: '1' })).toContain(`\n${prefix}\t`);
+  },
+);
+
 test('set says when a quota has no limit', async () => {
   const user = { endpoints: (await startStore()).url };
   expect(await run(user, setQuota, 'a', { keys: '1' })).not.toContain('only measures');

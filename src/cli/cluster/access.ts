@@ -18,6 +18,7 @@ import { needWholeOutput } from '../../process/lost-output.ts';
 import type { Call, MatchOption } from '../command-tree.ts';
 import { parseDuration, parseWhole, roundedDuration } from '../durations.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
+import { noteStraySpace } from '../keys/meant-prefix.ts';
 import type { Session } from '../session.ts';
 import { limitText, parseSize } from '../sizes.ts';
 import { ruleOf } from './rule-text.ts';
@@ -85,7 +86,7 @@ export async function listUsers({ session }: Call<object>): Promise<void> {
 export async function self({ session }: Call<object>): Promise<void> {
   const own = await session.read(({ auth }, call) => auth.self(call));
   if (session.isJson) return session.out.json(own);
-  session.out.fields(own.name ?? 'everybody', rulesIn(own));
+  session.out.fields(own.name ?? 'everybody', rulesIn(session, own));
   if (own.remaining !== undefined)
     session.out.note(`This token expires in ${roundedDuration(own.remaining)}.`);
 }
@@ -128,7 +129,7 @@ export async function addToken(
   const write = { undone: 'no token was created', check: CHECK };
   showToken(call, await session.write(write, ({ auth }, given) => auth.tokenAdd(token, given)));
   noteTtl(session, token.ttl);
-  noteWildcard(session, rules);
+  noteOddPrefixes(session, rules);
   if (token.ttl !== undefined && options.write?.includes('access') === true)
     session.out.note('Warning: this token can renew itself, and make tokens that never expire.');
 }
@@ -144,9 +145,9 @@ export async function changeToken({ args, options, session }: Call<RuleOptions>)
       .tokenUpdate(name, { rules, ...rates }, { ...call, ifMatch: options.ifMatch })
       .catch(explainOldServer),
   );
-  noteWildcard(session, rules);
+  noteOddPrefixes(session, rules);
   if (session.isJson) return session.out.json(token);
-  session.out.fields(name, rulesIn(token));
+  session.out.fields(name, rulesIn(session, token));
 }
 
 async function changeUser(session: Session, name: string, options: RuleOptions): Promise<void> {
@@ -240,11 +241,12 @@ function noteTtl({ out }: Session, ttl: string | undefined): void {
   if (ttl !== undefined) out.note(`The token expires in ${roundedDuration(ttl)}.`);
 }
 
-function noteWildcard({ out }: Session, rules: readonly Rule[] = []): void {
+function noteOddPrefixes(session: Session, rules: readonly Rule[] = []): void {
   for (const { keys, locks } of rules) {
     const prefix = keys ?? locks ?? '';
+    noteStraySpace(session, prefix, 'give it without the space with "synod access change"');
     if (prefix.includes('*'))
-      out.note(
+      session.out.note(
         `Warning: * is not a wildcard, so the rule on ${prefix} covers only names that contain it. If you meant a pattern, give the text before the * with "synod access change".`,
       );
   }
@@ -316,7 +318,7 @@ function ratesIn({ byteRate, rate }: RuleOptions): RatesChange {
 
 function rowOf(session: Session, token: ListedToken): readonly string[] {
   const [requests, bytes] = rateTexts(session, token);
-  return [token.name, rulesIn(token), requests, expiryOf(token), bytes, token.etag ?? ''];
+  return [token.name, rulesIn(session, token), requests, expiryOf(token), bytes, token.etag ?? ''];
 }
 
 function userRow(session: Session, user: EtcdUser): readonly string[] {
@@ -335,17 +337,17 @@ function expiryOf({ expired, overlapRemaining, remaining }: ListedToken): string
   return (expired ? 'expired' : when) + old;
 }
 
-function rulesIn({ rules }: Permissions): string {
-  return rules.map(tellRule).join(', ');
+function rulesIn(session: Session, { rules }: Permissions): string {
+  return rules.map((rule) => tellRule(session, rule)).join(', ');
 }
 
-function tellRule({ allow, range, withoutRead, ...what }: OwnRule): string {
+function tellRule({ out }: Session, { allow, range, withoutRead, ...what }: OwnRule): string {
   if (range !== undefined) {
     const bounds = [range.start ?? range.start64, range.end ?? range.end64].join('..');
     return `${allow}${withoutRead ? ' only' : ''} keys ${bounds.replaceAll('\0', '\\0')}`;
   }
   if (what.ownLeases) return `${allow} leases:own`;
   const [[kind, prefix] = ['', '']] = Object.entries(what);
-  const which = typeof prefix === 'string' && prefix !== '' ? `${kind}:${prefix}` : kind;
+  const which = typeof prefix === 'string' && prefix !== '' ? `${kind}:${out.name(prefix)}` : kind;
   return `${allow} ${which}`;
 }

@@ -6,6 +6,7 @@ import { UsageError } from '../../process/exit-status.ts';
 import type { Call, MatchOption } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
 import { prefixArgument, type PrefixOptions, shownKey } from '../keys/key-argument.ts';
+import { noteStraySpace } from '../keys/meant-prefix.ts';
 import type { Session } from '../session.ts';
 import { limitText, parseSize } from '../sizes.ts';
 
@@ -49,6 +50,7 @@ export async function setQuota(command: Call<LimitOptions>): Promise<void> {
   if (quota !== undefined && isExceeded(quota))
     session.out.note('Warning: the usage is above the quota, so writes that add to it fail.');
   if (command.args[0]?.includes('*') === true) session.out.note(NO_WILDCARD);
+  noteStraySpace(session, command.args[0] ?? '', 'delete the quota, and set one without the space');
 }
 
 export async function deleteQuota(command: Call<MatchOption & PrefixOptions>): Promise<void> {
@@ -83,7 +85,7 @@ function showQuotas({ out }: Session, quotas: readonly Quota[]): void {
     const size = (count: number): string =>
       out.isTerminal ? limitText(count, maxBytes ?? 0) : `${count}`;
     return [
-      prefix === '' ? '(all keys)' : shownKey({ key: prefix, key64: prefix64 }),
+      prefix === '' ? '(all keys)' : out.name(shownKey({ key: prefix, key64: prefix64 })),
       `${keys}`,
       `${maxKeys ?? NONE}`,
       size(bytes),

@@ -35,6 +35,14 @@ export function noteWildcard(typed: Typed, command: Command, prefix = ''): void 
   for (const hint of keyHints(typed, command, prefix)) typed.session.out.note(`synod: ${hint}`);
 }
 
+/** Warns of a prefix of a quota or a rule that is valid, but seldom meant. */
+export function noteStraySpace({ out }: Session, prefix: string, remedy: string): void {
+  if (prefix === prefix.trim()) return;
+  out.note(
+    `Warning: the prefix "${prefix}" begins or ends with a space, so it covers only names that have it too. If you did not mean that, ${remedy}.`,
+  );
+}
+
 /** Keeps the user's options, so that the suggestion reaches the same cluster. */
 function wordsOf({ program = [], session }: Typed, command: Command, prefix: string): string[] {
   const options = Object.entries(session.options)

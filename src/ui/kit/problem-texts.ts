@@ -70,10 +70,6 @@ export const ADVICE: ReadonlyMap<string, Advice> = new Map<string, Advice>([
     ],
   ],
   [
-    'token_exists',
-    ['Choose another name, or renew that token.', '请换一个名称，或轮换该令牌的密钥。'],
-  ],
-  [
     'unknown',
     [
       'It may have been done. Look at the present state before you try again.',

@@ -1,6 +1,7 @@
 /** Lists a token's permissions in plain language. */
 import type { JSX } from 'preact';
 import { texts } from '../app/language.ts';
+import { keyText } from '../keys/key-name.ts';
 import type { Part, Right, Rule } from './rules.ts';
 
 const TEXT = texts(
@@ -62,7 +63,7 @@ export function RuleList({ rules }: { readonly rules: readonly Rule[] }): JSX.El
             {(hasPrefix || range !== undefined) && (
               <>
                 {' '}
-                <code>{range ?? (isBinary ? `base64:${prefix}` : prefix)}</code>
+                <code>{range ?? (isBinary ? `base64:${prefix}` : keyText(prefix))}</code>
               </>
             )}
           </li>

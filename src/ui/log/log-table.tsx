@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { commandText } from '../../client/command-text.ts';
 import { linkTo } from '../app/route.ts';
+import { keyText } from '../keys/key-name.ts';
 import { CommandOrigin, ForgottenNote, ResultBadge } from './command-facts.tsx';
 import type { LogSlot } from './log-slot.ts';
 import { TEXT } from './log-texts.ts';
@@ -60,7 +61,7 @@ function Summary({ slot: { command, state } }: { readonly slot: LogSlot }): JSX.
     <div>
       {commands.slice(0, SHOWN_COMMANDS).map((one, at) => (
         <div key={at}>
-          {commandText(one)} <ResultBadge command={one} isApplied={state === 'applied'} />
+          {keyText(commandText(one))} <ResultBadge command={one} isApplied={state === 'applied'} />
           <CommandOrigin command={one} />
         </div>
       ))}

@@ -10,6 +10,7 @@ import { client } from '../kit/connection.ts';
 import { Failure } from '../kit/failure.tsx';
 import { live } from '../kit/live.ts';
 import { READ_CLUSTER, Screen } from '../kit/screen.tsx';
+import { keyText } from '../keys/key-name.ts';
 import { CommandOrigin, ForgottenNote, ResultBadge } from './command-facts.tsx';
 import { FollowerNote } from './follower-note.tsx';
 import type { LogSlot } from './log-slot.ts';
@@ -165,7 +166,8 @@ function Commands({ found }: { readonly found: LogSlot }): JSX.Element {
           <li key={at}>
             <details>
               <summary>
-                {commandText(command)} <ResultBadge command={command} isApplied={isApplied} />{' '}
+                {keyText(commandText(command))}{' '}
+                <ResultBadge command={command} isApplied={isApplied} />{' '}
                 <span class="hidden-text">{text.whole}</span>
               </summary>
               <Meaning op={String(command['op'])} />

@@ -28,6 +28,7 @@ import { AuditNoteField, Conflict, useCheckedChange } from '../kit/checked-chang
 import { client } from '../kit/connection.ts';
 import { countText } from '../kit/figures.tsx';
 import { useReading } from '../kit/reading.ts';
+import { StraySpace } from '../kit/stray-space.tsx';
 import { byteString } from '../keys/key-name.ts';
 import { sizeText } from '../../runtime/size-text.ts';
 import { prefixOf, quotaName, quotaOn } from './quota-name.ts';
@@ -271,6 +272,9 @@ function PrefixFields({ isAll, typed }: PrefixFieldsProps): JSX.Element {
         />
       )}
       {!isAll.value && typed.value.includes('*') && <Notice tone="warn">{text.wildcard}</Notice>}
+      {!isAll.value && (
+        <StraySpace of="prefix" typed={typed.value} onTrim={(trimmed) => (typed.value = trimmed)} />
+      )}
     </>
   );
 }

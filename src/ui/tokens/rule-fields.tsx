@@ -5,6 +5,7 @@ import { useRef } from 'preact/hooks';
 import { texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
 import { type Part, PARTS, type Rule } from '../kit/rules.ts';
+import { StraySpace } from '../kit/stray-space.tsx';
 
 const TEXT = texts(
   {
@@ -85,9 +86,15 @@ export const NEW_RULE: RuleDraft = {
 export function RuleFields({ rules }: { readonly rules: Signal<RuleDraft[]> }): JSX.Element {
   const text = TEXT.value;
   const adder = useRef<HTMLButtonElement>(null);
-  const starred = rules.value.find(
-    ({ part, prefix }) => (part === 'keys' || part === 'locks') && prefix.includes('*'),
-  );
+  const prefixed = rules.value.filter(({ part }) => part === 'keys' || part === 'locks');
+  const starred = prefixed.find(({ prefix }) => prefix.includes('*'));
+  const spaced = prefixed.find(({ prefix }) => prefix !== prefix.trim());
+  // A prefix of nothing but spaces must not turn into a right to everything.
+  const trim = (prefix: string): void => {
+    rules.value = rules.value.map((rule) =>
+      rule === spaced ? { ...rule, prefix, needsPrefix: true } : rule,
+    );
+  };
   const remove = (at: number): void => {
     rules.value = rules.value.toSpliced(at, 1);
     adder.current?.focus();
@@ -105,6 +112,7 @@ export function RuleFields({ rules }: { readonly rules: Signal<RuleDraft[]> }): 
         />
       ))}
       {starred !== undefined && <Notice tone="warn">{text.wildcard(starred.prefix)}</Notice>}
+      {spaced !== undefined && <StraySpace of="prefix" typed={spaced.prefix} onTrim={trim} />}
       {rules.value.length === 0 && <p class="dim">{text.none}</p>}
       <button
         ref={adder}

@@ -3,6 +3,7 @@ import { type Signal, useSignal } from '@preact/signals';
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { durationMs } from '../../client/duration.ts';
+import { SynodError } from '../../client/errors.ts';
 import { pagesOf } from '../../client/listing.ts';
 import type { MatchOptions } from '../../client/routes/admin-change.ts';
 import { AUTH, type ListedToken, type Permissions } from '../../client/routes/auth.ts';
@@ -12,12 +13,14 @@ import { apiDuration } from '../app/amounts.ts';
 import { Dialog } from '../app/dialog.tsx';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
+import { onSessionEnd } from '../app/session.ts';
 import { adoptToken, loadRights, rights } from '../kit/access.ts';
 import { useAction } from '../kit/action.ts';
 import { ChangeForm } from '../kit/change-form.tsx';
 import { AuditNoteField, Conflict, useCheckedChange } from '../kit/checked-change.tsx';
 import { durationText } from '../kit/clock.ts';
 import { client } from '../kit/connection.ts';
+import { UiError } from '../kit/explain.ts';
 import { RuleList } from '../kit/rule-list.tsx';
 import { jsonOfRule, rebasedRules, ruleOf } from '../kit/rules.ts';
 import { TtlField } from '../kit/ttl-field.tsx';
@@ -69,6 +72,9 @@ const TEXT = texts(
     nameHint: 'Lower-case letters, digits and hyphens, such as web-shop.',
     badName: 'Use at most 64 lower-case letters, digits and hyphens.',
     admin: 'The name “admin” is reserved. Choose another one.',
+    taken: 'There is a token with this name: choose another name, or renew that token.',
+    probablyYours:
+      'Your earlier attempt probably created this token: close this dialog, and press Renew in its row to get a secret.',
   },
   {
     title: {
@@ -98,10 +104,17 @@ const TEXT = texts(
     nameHint: '可使用小写字母、数字和连字符，例如 web-shop。',
     badName: '只能包含小写字母、数字和连字符，最长 64 个字符。',
     admin: '“admin”是保留名称，请换一个。',
+    taken: '同名令牌已存在，请换一个名称，或轮换该令牌的密钥。',
+    probablyYours:
+      '该令牌很可能是你上一次操作创建的，请关闭此对话框，在它所在的行点击“轮换”获取密钥。',
   },
 );
 
 const NAME = /^[a-z0-9-]{0,64}$/;
+
+/** The names of tokens whose creation had an unknown outcome. They outlive the dialog. */
+const maybeCreated = new Set<string>();
+onSessionEnd(() => maybeCreated.clear());
 
 export type TokenChange =
   | { readonly type: 'create'; readonly token?: undefined }
@@ -163,9 +176,15 @@ export function TokenChangeDialog(props: DialogProps): JSX.Element {
   async function submit(call: TokenCall): Promise<void> {
     const secrets = Number(type === 'create' || type === 'renew');
     awaitedSecrets.value += secrets;
-    const result = await checked.send(call).finally(() => (awaitedSecrets.value -= secrets));
+    const result = await checked
+      .send(call)
+      .catch((error: unknown) => {
+        throw type === 'create' ? creationFailure(entered.name, error) : error;
+      })
+      .finally(() => (awaitedSecrets.value -= secrets));
     if (result === undefined) return;
     const { name: changed, token: secret } = result;
+    maybeCreated.delete(changed);
     if (isOwn && secret !== undefined) adoptToken(secret);
     if (isOwn && type !== 'revoke') void loadRights();
     if (isOpen.current) onClose();
@@ -220,6 +239,14 @@ export function TokenChangeDialog(props: DialogProps): JSX.Element {
       </ChangeForm>
     </Dialog>
   );
+}
+
+/** After a lost response, advice to choose another name would leave an unused token behind. */
+function creationFailure(name: string, error: unknown): unknown {
+  if (!(error instanceof SynodError)) return error;
+  if (error.outcome === 'unknown') maybeCreated.add(name);
+  if (error.code !== 'token_exists') return error;
+  return new UiError(maybeCreated.has(name) ? TEXT.value.probablyYours : TEXT.value.taken);
 }
 
 function factsOf(token: ListedToken): readonly (readonly [string, ComponentChildren])[] {

@@ -102,3 +102,20 @@ test.each([
     'not a wildcard, so the rule on shop/*',
   ]);
 });
+
+test('access add and change warn of a space at an end, and a terminal shows it', async () => {
+  const { user } = await setUp();
+  const rules = { read: ['keys:c/ '] };
+  const warning = 'the prefix "c/ " begins or ends with a space';
+  expect(await run(user, access.addToken, 'c', rules)).toContain(warning);
+  const said = await run({ ...user, isTerminal: true }, access.changeToken, 'c', rules);
+  expect(said).toContain(warning);
+  expect(said).toContain('read keys:"c/ "');
+});
+
+test('access add names the command that renews a token whose name is taken', async () => {
+  const { user } = await setUp();
+  const said = await run(user, access.addToken, 'web', { read: ['keys'] });
+  expect(said).toContain('"synod access renew NAME"');
+  expect(said).not.toContain('POST');
+});
