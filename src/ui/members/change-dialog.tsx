@@ -36,7 +36,10 @@ const TEXT = texts(
     example: (url: string) => `For example ${url}`,
     whole: 'Enter a whole number above 0. A comma only groups thousands.',
     wholeOrZero: 'Enter a whole number, 0 or above. A comma only groups thousands.',
-    outdated: 'The members have changed since the check. Check the change again.',
+    outdated: {
+      members: 'The members have changed since the check. Check the change again.',
+      answering: 'A replica has failed or come back since the check. Check the change again.',
+    },
     own: 'This replica serves this web UI. Afterwards, open the web UI at another one.',
   },
   {
@@ -52,7 +55,10 @@ const TEXT = texts(
     example: (url: string) => `例如 ${url}`,
     whole: '请输入正整数。逗号只能用作千位分隔符。',
     wholeOrZero: '请输入非负整数。逗号只能用作千位分隔符。',
-    outdated: '预检之后集群成员发生了变化，请重新预检。',
+    outdated: {
+      members: '预检之后集群成员发生了变化，请重新预检。',
+      answering: '预检之后有副本发生故障或恢复，请重新预检。',
+    },
     own: '当前页面连接的正是该副本。操作完成后，请改用其他副本的 Web UI。',
   },
 );
@@ -63,6 +69,8 @@ interface Checked {
   readonly of: Entered;
   /** The epoch whose members were checked. */
   readonly epoch: number;
+  /** Who answered, as this replica saw it. The report has the leader's view, which may differ. */
+  readonly answering: string;
   readonly report: ChangeReport;
 }
 
@@ -81,18 +89,19 @@ export function ChangeDialog({ change, onClose, onDone, status }: ChangeDialogPr
   const checked = useSignal<Checked | undefined>(undefined);
   // A dry run is valid only for the exact input and the members that it checked.
   const last = checked.value?.of === entered.value ? checked.value : undefined;
-  const isOutdated = last !== undefined && status.epoch > last.epoch && !action.isBusy;
-  const report = isOutdated ? undefined : last?.report;
+  const changed = last === undefined || action.isBusy ? undefined : changedSince(last, status);
+  const report = changed === undefined ? last?.report : undefined;
   const request = requestOf(change, entered.value, false);
   const dryRun = requestOf(change, entered.value, true);
 
   async function check(sent: ChangeCall): Promise<void> {
     const of = entered.peek();
+    checked.value = undefined;
     const result = await send(sent);
     if (!('after' in result)) return;
     // The report names the epoch after the change, which a transfer of leadership does not end.
     const epoch = Math.max(status.epoch, result.epoch - ('to' in result ? 0 : 1));
-    checked.value = { of, epoch, report: result };
+    checked.value = { of, epoch, answering: answeringIn(status), report: result };
   }
 
   async function confirm(sent: ChangeCall): Promise<void> {
@@ -119,11 +128,24 @@ export function ChangeDialog({ change, onClose, onDone, status }: ChangeDialogPr
         <Fields change={change} entered={entered} />
         <div aria-live="polite">
           {report !== undefined && <DryRunReport report={report} />}
-          {isOutdated && <p class="notice warn">{TEXT.value.outdated}</p>}
+          {changed !== undefined && <p class="notice warn">{TEXT.value.outdated[changed]}</p>}
         </div>
       </ChangeForm>
     </Dialog>
   );
+}
+
+function changedSince(last: Checked, status: ClusterStatus): 'members' | 'answering' | undefined {
+  if (status.epoch > last.epoch) return 'members';
+  return answeringIn(status) === last.answering ? undefined : 'answering';
+}
+
+/** As in a dry run, a replica that may have lost votes does not count. */
+function answeringIn({ members }: ClusterStatus): string {
+  return members
+    .filter(({ reachable, role }) => reachable && role !== 'suspect')
+    .map(({ id }) => id)
+    .join();
 }
 
 function numberProblem(entered: Entered, name: FieldName): string | undefined {
