@@ -72,6 +72,7 @@ export class Caller {
   readonly #jwt: SentJwt | undefined;
   /** Whether access control was on when the caller was identified: on arrival or in `catchUp`. */
   #wasOn = false;
+  #hasFailedToCatchUp = false;
   #token: KnownToken | undefined;
   #login: KnownToken | undefined;
   #requestId: string | undefined;
@@ -104,6 +105,11 @@ export class Caller {
   /** Whether the caller lacks a required token, and so may use only public routes. */
   get isStranger(): boolean {
     return this.#wasOn && this.#token === undefined;
+  }
+
+  /** Whether a token that this replica does not know may be valid, since `catchUp` has failed. */
+  get mayHaveNewToken(): boolean {
+    return this.#hasFailedToCatchUp && this.hasCredentials && this.token === undefined;
   }
 
   get hasSentSecret(): boolean {
@@ -226,7 +232,8 @@ export class Caller {
    */
   catchUp(done: () => void): void {
     const catchUp = (): void =>
-      this.#api.catchUp.wait(() => {
+      this.#api.catchUp.wait((hasFailed) => {
+        this.#hasFailedToCatchUp = hasFailed;
         this.#identify();
         done();
       });

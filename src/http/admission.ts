@@ -14,7 +14,7 @@ import { hasCode } from '../notices/notice.ts';
 import { hostsOfBrowser } from '../transport/browser-requests.ts';
 import { bearerOf, type RequestHeaders, scanHeaders } from './request/headers.ts';
 import { GuardedExchange, isAudited } from './access/guarded-exchange.ts';
-import { denied } from './access/refusals.ts';
+import { denied, uncheckedToken } from './access/refusals.ts';
 import { isAllowed, isPublic, namesInTarget, ruleForTarget } from './access/route-rule.ts';
 import type { HttpContext } from './context.ts';
 import { type Admitted, HttpExchange, refuseRequest } from './exchange.ts';
@@ -150,7 +150,7 @@ function checkCaller({ context, routing }: Arrived, caller: Caller): void {
   // A full disk keeps the tokens from being read, and must still raise its alert (`serveMetrics`).
   const isScrape = denial.type === 'tokensUnknown' && found?.route.spec.id === 'metrics';
   if (isScrape && hasCode(context.replica.status().warningCodes, 'disk_full')) return;
-  const problem = denied(denial);
+  const problem = uncheckedToken(caller, context.replica) ?? denied(denial);
   const names = found === undefined ? [] : namesInTarget(found.route.spec.access, found.target);
   caller.recordRefusal(names, problem.status);
   throw problem.privately(caller.requestId);

@@ -32,8 +32,10 @@ export async function tryCredentials(
   try {
     const headers = { authorization: `Bearer ${credentials.token}` };
     const asAdmin = await send(`${clientUrl}/v1/access`, { method: 'GET', headers, signal });
-    await asAdmin.text();
-    if (asAdmin.status === 401) return 'runs with another admin-token than the auth Secret has';
+    // A replica knows its own admin token, also while it cannot check the others.
+    const isUnknown = (await asAdmin.text()).includes('"token_unchecked"');
+    if (asAdmin.status === 401 || isUnknown)
+      return 'runs with another admin-token than the auth Secret has';
     if (!isSwitched) return undefined;
     const asPeer = await send(peerUrl + PROBE_PATH, {
       method: 'POST',

@@ -256,6 +256,8 @@ export const CATALOGUE = {
 
   // Refusals of access.
   right_missing: 'this token lacks the right "{right}": GET /v1/access/self lists its rules',
+  token_unchecked:
+    'this replica cannot check the token, because it was removed from its cluster or has lost touch with it: use another replica',
   jwt_expired: 'the JWT has expired: get a new one from its issuer',
   access_must_stay:
     'other machines can reach this replica, so access control stays on. If they may read and change all data, first restart every replica with listen.client.open set to true',

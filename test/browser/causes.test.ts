@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import type { MemberReport } from '../../src/client/routes/cluster.ts';
+import { CLUSTER, type MemberReport } from '../../src/client/routes/cluster.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { notice, reasonFields } from '../../src/notices/notice.ts';
 import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
@@ -21,19 +21,23 @@ function synod(cluster: ReplicaCluster, ...words: readonly string[]) {
   return runProgram(process.execPath, ['dist/cli/synod.cjs', ...words, '--endpoints', urls]);
 }
 
-async function guardedPage(): Promise<UiPage> {
+async function guardedPage(replicas = 1): Promise<UiPage> {
   const adminTokenFile = `${makeFolder()}.token`;
   writeFileSync(adminTokenFile, ADMIN, { mode: 0o600 });
-  const cluster = await layOutCluster({ replicas: 1, settings: { adminTokenFile } });
+  const cluster = await layOutCluster({ replicas, settings: { adminTokenFile } });
   const page = new UiPage(browser(), cluster);
-  cluster.replica(1).start();
-  const isReady = () =>
-    fetch(`${page.url}/readyz`).then(
-      ({ ok }) => ok || undefined,
+  for (const replica of cluster.replicas) replica.start();
+  for (const { clientUrl } of cluster.replicas) await readiness(clientUrl, 200);
+  return page;
+}
+
+async function readiness(url: string, wanted: number): Promise<void> {
+  const ask = () =>
+    fetch(`${url}/readyz`).then(
+      ({ status }) => status === wanted || undefined,
       () => undefined,
     );
-  await waitFor(isReady, { what: 'readiness', limitMs: 20_000, everyMs: 50 });
-  return page;
+  await waitFor(ask, { what: `${wanted} from /readyz`, limitMs: 20_000, everyMs: 50 });
 }
 
 async function enter({ tab }: View, token: string): Promise<void> {
@@ -128,6 +132,68 @@ describe.skipIf(!hasBrowser)('a screen names the real cause', () => {
     await enter(view, token);
     await view.tab.locator('.log-commands li').first().waitFor();
     expect(await mainText(view)).not.toContain('did not re');
+  });
+
+  test('when its replica cannot check a token', async () => {
+    const page = await guardedPage(3);
+    const { cluster } = page;
+    const admin = storeOf(page, ADMIN);
+    const ask = async (id: number, token?: string, path = '/v1/access/self') => {
+      const headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
+      return (await fetch(cluster.replica(id).clientUrl + path, { headers })).json();
+    };
+    await admin.send(CLUSTER.memberRemove(1));
+    await readiness(page.url, 503);
+    const rules = [{ allow: 'read', keys: 'app/' }] as const;
+    const { token } = await admin.auth.tokenAdd({ name: 'late', rules });
+
+    const [view, phone] = [await page.open(), await page.open('', PHONE)];
+    for (const one of [view, phone]) {
+      one.expectFailures(401, 503);
+      await one.tab.locator('#token').fill(token);
+      await one.tab.keyboard.press('Enter');
+    }
+    await view.sees('This replica cannot check the token');
+    await phone.sees('无法验证令牌。请改用其他副本');
+    await phone.shoot('unchecked-token');
+
+    const reasonCode = notice('token_unchecked');
+    const unchecked = { status: 503, code: 'not_ready', detail: reasonCode.text, reasonCode };
+    expect(await ask(1, token)).toMatchObject(unchecked);
+    expect(await ask(1, token, '/readyz?verbose')).toMatchObject(unchecked);
+    expect(await ask(1)).toMatchObject({ status: 401 });
+    const file = `${makeFolder()}.token`;
+    writeFileSync(file, token, { mode: 0o600 });
+    const self = await synod(cluster, 'access', 'self', '--token-file', file);
+    expect(self).toMatchObject({ status: 0, output: expect.stringContaining('late') });
+    expect(await ask(2, 'wrong')).toMatchObject({ status: 401 });
+
+    // A stranger cannot tell a removed replica from one that has lost touch.
+    await cluster.replica(3).kill();
+    await readiness(cluster.replica(2).clientUrl, 503);
+    expect(await ask(2, 'wrong')).toMatchObject(unchecked);
+  });
+
+  test('when a replica fails or comes back after the preview of a change', async () => {
+    const cluster = await startCluster();
+    const view = await new UiPage(browser(), cluster).open();
+    const outdated = 'A replica has failed or come back since the check. Check the change again.';
+    await view.sees('3 of 3 replicas answer');
+    await view.go('members?do=remove&replica=1');
+    await seesRow(view, 'Voters that answer 1, 2, 3 2, 3');
+    await cluster.replica(3).kill();
+    await view.sees(outdated);
+    expect(await view.tab.locator('.members-report').count()).toBe(0);
+    await view.press('Cancel');
+
+    await view.go('members?do=priority&replica=2');
+    await view.fill('Priority', '1');
+    await view.press('Check the change');
+    await seesRow(view, 'Voters that answer 1, 2 1, 2');
+    await cluster.start();
+    await view.sees(outdated);
+    await view.press('Check the change');
+    await seesRow(view, 'Voters that answer 1, 2, 3 1, 2, 3');
   });
 
   test('in the log, with the sender and the note for those who may see them', async () => {

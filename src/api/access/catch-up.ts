@@ -18,12 +18,14 @@ const READ = {
 } as const;
 export const MAX_WAITING_REQUESTS = 1024;
 
+type Done = (hasFailed: boolean) => void;
+
 export class CatchUp {
   readonly #replica: Pick<ReplicaApi, 'read'>;
   readonly #intake: FairQueue;
-  #served: (() => void)[] = [];
+  #served: Done[] = [];
   /** Requests waiting for the next catch-up read. The one in flight began before they arrived. */
-  #next: (() => void)[] = [];
+  #next: Done[] = [];
 
   constructor(replica: Pick<ReplicaApi, 'read'>, intake: FairQueue) {
     this.#replica = replica;
@@ -31,8 +33,8 @@ export class CatchUp {
   }
 
   /** Calls `done` once, perhaps synchronously, when this replica has caught up or given up. */
-  wait(done: () => void): void {
-    if (this.#served.length + this.#next.length >= MAX_WAITING_REQUESTS) return done();
+  wait(done: Done): void {
+    if (this.#served.length + this.#next.length >= MAX_WAITING_REQUESTS) return done(true);
     this.#next.push(done);
     if (this.#served.length === 0) this.#read();
   }
@@ -41,9 +43,10 @@ export class CatchUp {
     this.#served = this.#next.splice(0);
     this.#replica.read(READ, (grant) => {
       const over = this.#served.splice(0);
-      if (grant.type === 'refused') over.push(...this.#next.splice(0));
+      const hasFailed = grant.type === 'refused';
+      if (hasFailed) over.push(...this.#next.splice(0));
       if (this.#next.length > 0) this.#read();
-      for (const done of over) this.#intake.run(this, done);
+      for (const done of over) this.#intake.run(this, () => done(hasFailed));
     });
   }
 }

@@ -4,15 +4,15 @@ import { mayReadRange, mayWriteCluster } from '../../kv/access/rules.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { notDone } from '../response/outcome.ts';
-import { lacksRight } from './refusals.ts';
+import { lacksRight, uncheckedToken } from './refusals.ts';
 
 /** Calls `serve` if the caller has `right`, or else refuses. `serve` may throw a `Problem`. */
 export function withRight(exchange: HttpExchange, right: Right, serve: () => void): void {
-  const { caller } = exchange;
+  const { caller, context } = exchange;
   if (caller.has(right)) return serve();
   caller.catchUp(() => {
     if (caller.has(right)) exchange.attempt(serve);
-    else exchange.refuse(lacksRight(caller, right));
+    else exchange.refuse(uncheckedToken(caller, context.replica) ?? lacksRight(caller, right));
   });
 }
 

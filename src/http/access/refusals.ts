@@ -1,6 +1,8 @@
 /** Error responses for requests that access control denies. They reveal no stored data. */
 import { missingRight, type Right } from '../../api/access/rights.ts';
 import type { Caller, Denial } from '../../api/caller.ts';
+import type { ReplicaApi } from '../../host/api.ts';
+import { notice } from '../../notices/notice.ts';
 import { unreachable } from '../../runtime/assert.ts';
 import { Problem, problemOf } from '../problem.ts';
 import { notDone } from '../response/outcome.ts';
@@ -27,6 +29,20 @@ export function denied(denial: Denial): Problem {
     default:
       return unreachable(denial);
   }
+}
+
+/**
+ * The 503 in place of a 401 at a replica that may have missed the token, so that the client tries
+ * another. Like `/readyz`, it tells a stranger that the replica is not ready, and not why.
+ */
+export function uncheckedToken(
+  caller: Caller,
+  replica: Pick<ReplicaApi, 'status'>,
+): Problem | undefined {
+  if (!caller.mayHaveNewToken || replica.status().ready) return undefined;
+  const { type } = caller.denial;
+  if (type !== 'invalidToken' && type !== 'unknownName') return undefined;
+  return problemOf('not_ready', notice('token_unchecked'));
 }
 
 /** The error for a failed permission check in a handler: 403 with a token, 401 without. */

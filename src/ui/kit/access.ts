@@ -24,7 +24,7 @@ export interface Rights {
 }
 
 /** Why the replica rejects a token. */
-export type Rejection = 'unknown' | 'expired';
+export type Rejection = 'unknown' | 'expired' | 'unchecked';
 
 const ASK_MS = 3_000;
 const AGAIN_MS = 1_000;
@@ -141,7 +141,9 @@ async function askForRights(text: string): Promise<Rights | Rejection> {
     const untilMs = remaining === undefined ? undefined : Date.now() + durationMs(remaining);
     return { isOn: enabled, name: name ?? undefined, subject, rules: rules.map(ruleOf), untilMs };
   } catch (error) {
-    if (!(error instanceof SynodError) || error.status !== 401) throw error;
+    if (!(error instanceof SynodError)) throw error;
+    if (hasCode(error.reasonCode, 'token_unchecked')) return 'unchecked';
+    if (error.status !== 401) throw error;
     return rejectionIn(error.problem);
   }
 }

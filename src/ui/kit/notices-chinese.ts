@@ -228,6 +228,7 @@ export const CHINESE: Readonly<Record<NoticeCode, string>> = {
 
   // Refusals of access.
   right_missing: '缺少的权限是“{right}”',
+  token_unchecked: '该副本已被移出集群或与集群失去联系，无法验证令牌。请改用其他副本',
   jwt_expired: 'JWT 已过期。请向签发方获取新的 JWT',
   access_must_stay:
     '其他主机可以访问该副本，因此不能关闭访问控制。如果允许它们读写全部数据，请先将每个副本的 listen.client.open 设为 true 并重启',

@@ -28,6 +28,8 @@ const TEXT = texts(
     cancel: 'Cancel',
     forget: 'Forget the token',
     unknown: 'The cluster does not know this token. Copy all of it, without quotes.',
+    unchecked:
+      'This replica cannot check the token: it was removed from the cluster, or has lost touch with it. Open the web UI at another replica.',
     expired: 'This token has expired. Ask an administrator for a renewed one.',
     left: (time: string) => `It expires in ${time}.`,
     silent: 'The replica does not answer, so the token could not be checked. Try again.',
@@ -45,6 +47,7 @@ const TEXT = texts(
     cancel: '取消',
     forget: '清除令牌',
     unknown: '令牌无效。请完整复制，不要带引号。',
+    unchecked: '该副本已被移出集群或与集群失去联系，无法验证令牌。请改用其他副本的 Web UI。',
     expired: '该令牌已过期，请联系管理员获取新密钥。',
     left: (time: string) => `该令牌将在 ${time}后过期。`,
     silent: '副本无响应，无法验证令牌，请重试。',
@@ -123,7 +126,7 @@ function OpenDialog({ why }: { readonly why: 'missing' | 'refused' | 'change' })
             autocomplete="off"
             required
             aria-describedby="token-hint token-problem"
-            aria-invalid={problem.value !== undefined}
+            aria-invalid={problem.value === 'unknown' || problem.value === 'expired'}
           />
           <p id="token-hint" class="hint">
             {text.hint}
