@@ -256,7 +256,7 @@ export class Requests {
           ? Math.min(untilMs - beganMs, RETRIED_MS)
           : Math.min(tokenTimeoutMs, forgottenMs - beganMs, MAX_TIMER_MS);
       const text = await inTime(asked, { endings, outcome, limitMs });
-      if (tokenTimeoutMs === undefined) return text;
+      if (tokenTimeoutMs === undefined || untilMs === Infinity) return text;
       const waitedMs = Math.max(0, Math.min(performance.now() - beganMs, forgottenMs - untilMs));
       untilMs += waitedMs;
       latestMs += waitedMs;

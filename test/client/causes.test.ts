@@ -98,6 +98,14 @@ test('with `tokenTimeoutMs`, the wait for a token takes no time from the call', 
   await expect(putWithSlowToken(Infinity)).resolves.toMatchObject({ revision: 5 });
 });
 
+test('a call without a time limit, such as a watch, can wait for a token too', async () => {
+  const options = { token: tokenAfter(60_000), tokenTimeoutMs: Infinity, timeoutMs: Infinity };
+  const { store } = replicas({ [A]: after(100, written) }, options);
+  await expect(store.put('a', '1', { idempotencyKey: false })).resolves.toMatchObject({
+    revision: 5,
+  });
+});
+
 test('a write that may have happened is not repeated once its key may be forgotten', async () => {
   const { asked, store } = replicas(
     { [A]: inTurn(broken, written) },
