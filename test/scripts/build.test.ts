@@ -23,6 +23,7 @@ const COPIED = [
   'scripts/bundle.mjs',
   'scripts/bundle-ui.mjs',
   'src/course/engine/source-lines.ts',
+  'src/repair/rejoin-rules.ts',
   'src/runtime/assert.ts',
   'src/ui/runs/sample-run.jsonl',
   'src/ui/index.html',
