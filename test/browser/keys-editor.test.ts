@@ -63,6 +63,7 @@ describe.skipIf(!hasBrowser)('the editor', () => {
     await store.put(key, 'two', options);
     await view.press('Save');
     await view.sees('Nothing was saved');
+    expect((await store.get(key))?.version).toBe(2);
   });
 
   test('saves a value under the longest key', async () => {

@@ -24,7 +24,7 @@ export function savedAs(attempt: Attempt, { item, readAtMs }: KeyState): Written
     isSameBytes(item.bytes, bytes) &&
     item.contentType === put.contentType &&
     hasLifetime(item, put, readAtMs - sentAtMs);
-  const result = { revision: item.revision, trace: undefined };
+  const result = { revision: item.revision };
   return isSame ? { type: 'saved', name: put.key, result } : undefined;
 }
 
