@@ -23,14 +23,14 @@ const COUNTS = [
   'trap "echo TERM" TERM; echo "pid $$"; while :; do sleep 100 & wait; done',
 ];
 /** Prints the pid of the program. */
-const KILLED_AFTER_SPAWN = `
+const signalledAfterSpawn = (signal: NodeJS.Signals): string => `
   require('node:diagnostics_channel').subscribe('child_process', ({ process: child }) => {
     const { spawn } = child;
     child.spawn = (options) => {
       spawn.call(child, options);
       if (options.file !== 'sh') return;
       require('node:fs').writeSync(1, String(child.pid));
-      process.kill(process.pid, 'SIGKILL');
+      process.kill(process.pid, '${signal}');
     };
   });`;
 
@@ -190,13 +190,22 @@ describe.skipIf(!canWatchJobs)('no worker is left', () => {
   test('when synod is killed just as the program starts', async () => {
     // The kill comes when synod has started the program, and before it does anything else.
     const preload = path.join(temporaryFolder(), 'kill.cjs');
-    writeFileSync(preload, KILLED_AFTER_SPAWN);
+    writeFileSync(preload, signalledAfterSpawn('SIGKILL'));
     const env = { NODE_OPTIONS: `--require ${preload}` };
     const words = ['lock', 'killed-early', '--', 'sh', '-c', 'exec sleep 100 >&- 2>&-'];
     const worker = Number((await new SynodCommand([url()]).run(words, { env })).stdout);
     expect(worker).toBeGreaterThan(0);
     onTestFinished(() => void (stateOf(worker) === '' || process.kill(worker, 'SIGKILL')));
     await eventually(() => stateOf(worker) === '', 'the end of the worker');
+  });
+
+  test('when synod is paused just as the program starts', async () => {
+    const preload = path.join(temporaryFolder(), 'pause.cjs');
+    writeFileSync(preload, signalledAfterSpawn('SIGSTOP'));
+    const env = { NODE_OPTIONS: `--require ${preload}` };
+    const running = await start('lock paused-early --ttl 1s --grace 2s', env);
+    await running.printed('TERM').finally(() => running.signal('SIGCONT'));
+    expect((await running.ended).stderr).toContain('this process was paused');
   });
 
   test('after Ctrl-C; until then the program has the terminal', async () => {

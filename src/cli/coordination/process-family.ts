@@ -17,6 +17,12 @@ interface Process {
   readonly environment: () => string;
 }
 
+interface Guard {
+  readonly graceMs: number;
+  /** Sets the watchdog's time limits before the program starts: `synod` may be paused right then. */
+  readonly limit?: (watchdog: Watchdog) => void;
+}
+
 /**
  * The environment variable that tags a program's descendants, so even orphans can be found. It
  * starts with an underscore because a replica rejects unknown `SYNOD_*` variables.
@@ -38,17 +44,18 @@ export class ProcessFamily {
 
   /**
    * The program's standard input is a pipe if `hasInput`, and is inherited otherwise. With
-   * `graceMs`, a watchdog ends the process tree if `synod` dies.
+   * `guard`, a watchdog ends the process tree if `synod` dies.
    */
   constructor(
     words: readonly string[],
     variables: NodeJS.ProcessEnv,
     hasInput: boolean,
-    graceMs?: number,
+    guard?: Guard,
   ) {
     const [command = '', ...args] = words;
     const marks = `${process.env[MARKS] ?? ''} ${this.#mark}`.trim();
-    this.watchdog = graceMs === undefined ? undefined : new Watchdog(this.#mark, graceMs);
+    this.watchdog = guard && new Watchdog(this.#mark, guard.graceMs);
+    if (this.watchdog !== undefined) guard?.limit?.(this.watchdog);
     try {
       this.child = spawn(command, args, {
         env: { ...process.env, ...variables, [MARKS]: marks },

@@ -98,7 +98,7 @@ class Run {
     const lose = (): void => this.#step({ type: 'lost', withinMs: lock?.expiresInMs ?? 0 });
     // Install the Ctrl-Z handler first, so the program never runs without it.
     if (!ProcessFamily.isForeground) process.on('SIGTSTP', this.#suspend);
-    if (lock !== undefined) Lock.onRenewal(lock, this.#limit);
+    if (lock !== undefined) Lock.onRenewal(lock, () => this.#limit());
     lock?.signal.addEventListener('abort', lose);
     try {
       return await new Promise<Ran>((resolve, reject) => {
@@ -149,9 +149,10 @@ class Run {
 
   #start({ environment }: Version): void {
     const { graceMs, input, isService = false, lock, words } = this.#program;
-    const watchedMs = lock !== undefined || isService ? graceMs : undefined;
+    const guard = lock !== undefined || isService ? { graceMs, limit: this.#limit } : undefined;
     this.#family?.watchdog?.dismiss();
-    this.#family = new ProcessFamily(words, environment, input !== undefined, watchedMs);
+    this.#family = new ProcessFamily(words, environment, input !== undefined, guard);
+    // The watchdog knows the program's pid now, and its timers are to use it.
     this.#limit();
     const { child } = this.#family;
     child.stdin?.on('error', () => undefined).end(input);
@@ -180,12 +181,12 @@ class Run {
     this.#step({ type: 'look', program: family?.child.pid ?? 0, members: family?.members() ?? [] });
   };
 
-  readonly #limit = (): void => {
+  readonly #limit = (watchdog = this.#family?.watchdog): void => {
     const { graceMs, lock } = this.#program;
     if (lock === undefined) return;
     const { expiresInMs } = lock;
     const lostInMs = expiresInMs - graceMs * CERTAIN;
-    this.#family?.watchdog?.limit(lostInMs + Math.min(graceMs / 4, HEAD_START_MS), expiresInMs);
+    watchdog?.limit(lostInMs + Math.min(graceMs / 4, HEAD_START_MS), expiresInMs);
   };
 
   /** On Ctrl-Z, suspends the child program too, since a suspended `synod` cannot renew its lock. */

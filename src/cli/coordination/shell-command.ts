@@ -18,7 +18,9 @@ interface ShellCommand {
 export async function runCommand(toRun: ShellCommand): Promise<void> {
   const { args = [], command, environment = {}, signal, timeoutMs, what } = toRun;
   signal?.throwIfAborted();
-  const family = new ProcessFamily(['/bin/sh', '-c', command, what, ...args], environment, true, 0);
+  const family = new ProcessFamily(['/bin/sh', '-c', command, what, ...args], environment, true, {
+    graceMs: 0,
+  });
   family.child.stdin?.end();
   const kill = (): void => family.signal('SIGKILL', 'all');
   let isLate = false;
