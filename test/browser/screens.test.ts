@@ -34,6 +34,7 @@ describe.skipIf(!hasBrowser)('the screens of the cluster', () => {
     await visit('keys?prefix=app/', '.keys-list a');
     await visit('keys?key=app/config', '.keys-history li');
     await tab.locator('main button.primary').click();
+    await tab.getByRole('textbox', { name: /^(Value|值)$/ }).press('Space');
     await store.putJson('app/config', { colour: 'red', retries: 3 });
     await submit();
     await inspect('conflict', '.keys-conflict');
