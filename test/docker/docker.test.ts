@@ -105,7 +105,7 @@ describe('docker-compose.yml on a real engine', () => {
     expect(outputs.join('')).toContain('No acknowledged write was lost.');
     expect(outputs.join('')).toMatch(/replica \d  exited /);
     const left = (await volumes()).filter((name) => !before.includes(name));
-    const names = ['replica-1', 'replica-2', 'replica-3', 'secret'];
+    const names = ['founded', 'replica-1', 'replica-2', 'replica-3', 'secret'];
     expect(left.toSorted()).toEqual(names.map((name) => `synod-test_${name}`));
   });
 
