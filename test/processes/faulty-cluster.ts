@@ -16,7 +16,7 @@ export async function startFaulty() {
     launcher,
     urlOf,
     fault: (...args: readonly string[]) => runScript('fault', ...args, '--data', folder),
-    story: (name: string) => runProgram(`src/dev/stories/${name}.sh`, ['--data', folder]),
+    story: (name: string) => runProgram(`scripts/stories/${name}.sh`, ['--data', folder]),
     put: async (id: number, value: string) =>
       (await fetch(`${urlOf(id)}/v1/kv/key`, { method: 'PUT', body: value })).status,
     leader: () => waitFor(() => findLeader(IDS.map(urlOf)), { what: 'leader', limitMs: LIMIT_MS }),
