@@ -40,7 +40,7 @@ export function adminChange(
     headers: {
       ...content?.headers,
       'if-match': ifMatch === undefined ? undefined : `"${ifMatch}"`,
-      'if-none-match': ifAbsent === true ? '*' : undefined,
+      'if-none-match': String(ifAbsent) === 'true' ? '*' : undefined,
     },
   };
 }
