@@ -1,4 +1,7 @@
-/** With a TTL of 2 s, the loss of the leader costs no holder its lock. */
+/**
+ * With a TTL of 2 s, the loss of the leader costs no holder its lock. That holds only if no process
+ * waits long for the CPU, so this test runs alone.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect } from '../../src/client/client.ts';
