@@ -75,7 +75,7 @@ export function doubtfulRights(
   const records = new Map<Key, string>();
   for (const grant of grantsIn(found)) {
     const expected = logged.item(grant.key)?.value;
-    if (grant.item.revision < blindUpTo || !expected || grantsMore(grant, expected))
+    if (grant.item.revision < blindUpTo || !expected || isOutdated(grant, expected))
       records.set(grant.key, grant.name);
   }
   const lastSign = lastSignOfAccess(found);
@@ -103,14 +103,13 @@ export function withdrawRights(
   return draft.flaws;
 }
 
-function grantsMore({ item: { revision, value }, what }: Grant, expected: Uint8Array): boolean {
-  const { lost } =
-    what === 'token'
-      ? narrowedToken(decodeToken(value), decodeToken(expected), revision)
-      : what === 'user'
-        ? narrowedUser(decodeUser(value), decodeUser(expected))
-        : narrowedRole(decodeRole(value), decodeRole(expected));
-  return lost.length > 0;
+function isOutdated({ item: { revision, value }, what }: Grant, expected: Uint8Array): boolean {
+  if (what === 'role') return narrowedRole(decodeRole(value), decodeRole(expected)).lost.length > 0;
+  if (what === 'token')
+    return narrowedToken(decodeToken(value), decodeToken(expected), revision).lost.length > 0;
+  const [own, logged] = [decodeUser(value), decodeUser(expected)];
+  // A user who has lost the first password could not sign in, and nobody would be told why.
+  return own.password?.hash !== logged.password?.hash || narrowedUser(own, logged).lost.length > 0;
 }
 
 /** Applies the changes of access control again. That alters only records which had missed one. */

@@ -39,6 +39,7 @@ test.each([
   [systemKey('trenewed'), 'header', 'revoked or narrowed the token "renewed": dropped it', 3],
   [systemKey('rreader'), 'header', 'revoked or narrowed the role "reader": dropped it', 4],
   [systemKey('ubob'), 'header', 'revoked or narrowed the user "bob": dropped it', 4],
+  [systemKey('uann'), 'header', 'revoked or narrowed the user "ann": dropped it', 4],
   [systemKey('tslowed'), 'header', 'revoked or narrowed the token "slowed": dropped it', 3],
   [systemKey('usam'), 'header', 'revoked or narrowed the user "sam": dropped it', 4],
   [pageKey(TOKEN_LIST, 'kept'), 'content', 'the list of tokens is wrong: rebuilt it', 4],
