@@ -1,5 +1,5 @@
 /** Which members cannot serve, as shown by the CLI and the web UI. */
-import type { ClusterStatus, MemberReport } from './routes/cluster.ts';
+import type { ChangeReport, ClusterStatus, MemberReport, QuorumReport } from './routes/cluster.ts';
 
 /** Why members are not ready, by id. A member that is ready, or silent, has no entry. */
 export type Unready = ReadonlyMap<number, Reasons>;
@@ -37,4 +37,33 @@ export function reliableSpare(
 ): number {
   const count = members.filter(({ id, role }) => role === 'voter' && unready.has(id)).length;
   return Math.min(spare, Math.max(0, spare - count));
+}
+
+/** The voters and quorums at one stage of a change, and how many voters can be relied on. */
+export interface Stage extends QuorumReport {
+  readonly silent: readonly number[];
+  /** Voters that answer, but cannot serve. */
+  readonly unready: readonly number[];
+  /** How many more voters may fail. */
+  readonly spare: number;
+}
+
+/** Compares the stages of a dry run with the members as they are now. */
+export function stagesOf(
+  { after, before, eventually }: ChangeReport,
+  reasons: Unready,
+): { readonly before: Stage; readonly after: Stage; readonly eventually: Stage | undefined } {
+  const stageOf = (report: QuorumReport, votingNow = report.voters): Stage => {
+    const { reachable, tolerates, voters } = report;
+    const silent = voters.filter((id) => !reachable.includes(id));
+    const unready = reachable.filter((id) => reasons.has(id) && votingNow.includes(id));
+    const spare = Math.max(0, tolerates - silent.length - unready.length);
+    return { ...report, silent, unready, spare };
+  };
+  return {
+    before: stageOf(before),
+    after: stageOf(after),
+    // A replica that is still joining will be ready by the time that it votes.
+    eventually: eventually && stageOf(eventually, after.voters),
+  };
 }

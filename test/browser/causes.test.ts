@@ -266,14 +266,17 @@ describe.skipIf(!hasBrowser)('a screen names the real cause', () => {
     await seesRow(view, 'Votes for a write 2 3');
     await seesRow(view, 'May still fail 1 0');
     await view.sees('Replica 4 did not answer');
+    const dryRun = () => synod(cluster, 'members', 'add', '4', peerUrl, clientUrl, '--dry-run');
+    expect((await dryRun()).output).toMatch(/once caught up.*; 0 may fail \(no answer: 4\)/);
     cluster.replica(4).start();
     await waitFor(() => cluster.replica(4).status(), { what: 'start', limitMs: 20_000 });
     await view.press('Cancel');
     await check();
     await seesRow(view, 'May still fail 1 1');
     await view.sees('Until then, the voters are 1, 2, 3: an election needs 2, a write needs 2');
-    const { output } = await synod(cluster, 'members', 'add', '4', peerUrl, clientUrl, '--dry-run');
-    expect(output).toMatch(/once caught up\s+voters 1, 2, 3, 4; a leader needs 3, a write 3/);
+    expect((await dryRun()).output).toMatch(
+      /once caught up\s+voters 1, 2, 3, 4; a leader needs 3, a write 3; 1 may fail\n/,
+    );
 
     // A real replica is behind for too short a time, so its report is edited on the way.
     await view.tab.route('**/v1/cluster/reports', async (route) => {

@@ -1,6 +1,8 @@
 /** Sends a membership change or leader transfer, or previews it as a dry run. */
-import type { ChangeReport, LeaderMoved, QuorumReport } from '../../client/routes/cluster.ts';
+import { type Stage, stagesOf, unreadyMembers } from '../../client/member-readiness.ts';
+import type { ChangeReport, LeaderMoved } from '../../client/routes/cluster.ts';
 import type { Send, Session, Write } from '../session.ts';
+import { reportsFrom, viewCluster } from './cluster-view.ts';
 
 export interface ChangeOptions {
   readonly dryRun?: boolean;
@@ -20,25 +22,33 @@ export async function change<Result extends ChangeReport | LeaderMoved>(
   const { dryRun = false } = options;
   const result = await session.write(write, (client, call) => send(client, { dryRun, ...call }));
   if (session.isJson) session.out.json(result);
-  else if (dryRun) session.out.pairs(describeDryRun(result, effect));
+  else if (dryRun) session.out.pairs(await describeDryRun(session, result, effect));
   return session.isJson || dryRun ? undefined : result;
 }
 
-function describeDryRun(
+async function describeDryRun(
+  session: Session,
   report: ChangeReport | LeaderMoved,
   effect: string | undefined,
-): readonly (readonly [string, string])[] {
+): Promise<readonly (readonly [string, string])[]> {
   if (!('before' in report)) throw new Error('the replica sent no report of the dry run');
+  const view = await viewCluster(session);
+  const leader = session.endpoints.find((one) => one === view.leaderUrl);
+  const unready = unreadyMembers(view, await reportsFrom(session, leader));
+  const { after, before, eventually } = stagesOf(report, unready);
   return [
-    ['now', describe(report.before)],
-    ['afterwards', describe(report.after)],
-    ...(report.eventually ? [['once caught up', describe(report.eventually)] as const] : []),
+    ['now', describe(before)],
+    ['afterwards', describe(after)],
+    ...(eventually ? [['once caught up', describe(eventually)] as const] : []),
     ...(effect === undefined ? [] : [['', effect] as const]),
     ...report.warnings.map((warning) => ['warning', warning] as const),
     ['', 'Nothing was changed.'],
   ];
 }
 
-function describe({ quorums: { phase1, phase2 }, tolerates, voters }: QuorumReport): string {
-  return `voters ${voters.join(', ')}; a leader needs ${phase1}, a write ${phase2}; ${tolerates} may fail`;
+function describe({ quorums: { phase1, phase2 }, silent, spare, unready, voters }: Stage): string {
+  const missing = Object.entries({ 'no answer': silent, 'not ready': unready })
+    .filter(([, ids]) => ids.length > 0)
+    .map(([why, ids]) => ` (${why}: ${ids.join(', ')})`);
+  return `voters ${voters.join(', ')}; a leader needs ${phase1}, a write ${phase2}; ${spare} may fail${missing.join('')}`;
 }

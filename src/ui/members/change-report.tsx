@@ -1,7 +1,7 @@
 /** The response to a dry run: the voters and quorums before and after a change. */
 import type { JSX } from 'preact';
-import type { Unready } from '../../client/member-readiness.ts';
-import type { ChangeReport, QuorumReport } from '../../client/routes/cluster.ts';
+import { type Stage, stagesOf } from '../../client/member-readiness.ts';
+import type { ChangeReport } from '../../client/routes/cluster.ts';
 import { texts } from '../app/language.ts';
 import { noticeSentence } from '../kit/explain.ts';
 import { unready } from '../kit/live.ts';
@@ -46,11 +46,9 @@ type Column = Readonly<Record<(typeof ROWS)[number], string | number>>;
 
 export function DryRunReport({ report }: { readonly report: ChangeReport }): JSX.Element {
   const text = TEXT.value;
-  const before = columnOf(report.before, unready.value);
-  const next = columnOf(report.after, unready.value);
-  // A replica that is still joining will be ready by the time that it votes.
-  const lasting = [...unready.value].filter(([id]) => report.after.voters.includes(id));
-  const after = report.eventually ? columnOf(report.eventually, new Map(lasting)) : next;
+  const stages = stagesOf(report, unready.value);
+  const before = columnOf(stages.before);
+  const after = columnOf(stages.eventually ?? stages.after);
   const areAllReady = before.unready === NONE && after.unready === NONE;
   const rows = ROWS.filter((row) => row !== 'unready' || !areAllReady);
   return (
@@ -76,7 +74,7 @@ export function DryRunReport({ report }: { readonly report: ChangeReport }): JSX
           ))}
         </tbody>
       </table>
-      {report.eventually && <p>{text.meanwhile(next)}</p>}
+      {report.eventually && <p>{text.meanwhile(columnOf(stages.after))}</p>}
       {report.warningCodes?.map((warning) => (
         <p key={warning.text} class="notice warn">
           {noticeSentence(warning)}
@@ -86,16 +84,14 @@ export function DryRunReport({ report }: { readonly report: ChangeReport }): JSX
   );
 }
 
-function columnOf(report: QuorumReport, reasons: Unready): Column {
-  const { nonVoting, quorums, reachable, tolerates, voters } = report;
-  const notReady = reachable.filter((id) => reasons.has(id));
+function columnOf(stage: Stage): Column {
   return {
-    voters: idsText(voters),
-    reachable: idsText(reachable),
-    unready: idsText(notReady),
-    nonVoting: idsText(nonVoting),
-    ...quorums,
-    spare: Math.max(0, tolerates - (voters.length - reachable.length) - notReady.length),
+    voters: idsText(stage.voters),
+    reachable: idsText(stage.reachable),
+    unready: idsText(stage.unready),
+    nonVoting: idsText(stage.nonVoting),
+    ...stage.quorums,
+    spare: stage.spare,
   };
 }
 
