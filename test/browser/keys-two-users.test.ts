@@ -317,6 +317,16 @@ describe.skipIf(!hasBrowser)('a colleague reads in the history why', () => {
     expect(await colleague.faults()).toEqual([]);
   });
 
+  test('a lease was created', async () => {
+    const view = await openWith(ADMIN, 'locks');
+    await view.press('New lease');
+    await view.fill(NOTE, 'for the night shift');
+    await view.press('Create a lease');
+    await view.sees('was created');
+    const colleague = await openWith(ADMIN, 'log');
+    await colleague.sees('for the night shift');
+  });
+
   test('a lease was ended, and a lock released', async () => {
     const store = admin();
     const lock = await store.lock('stuck', { ttlMs: HOUR_MS });

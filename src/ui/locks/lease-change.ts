@@ -108,7 +108,7 @@ export function requestOf(
 ): Call<ChangeResult> {
   switch (change.type) {
     case 'grant':
-      return LEASES.grant(ttl);
+      return LEASES.grant(ttl, { note });
     case 'renew':
       return LEASES.keepAlive(change.lease.id);
     case 'end':

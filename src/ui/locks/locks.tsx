@@ -12,6 +12,7 @@ import { route } from '../app/route.ts';
 import { may } from '../kit/access.ts';
 import { useAction } from '../kit/action.ts';
 import { ChangeForm } from '../kit/change-form.tsx';
+import { AuditNoteField } from '../kit/checked-change.tsx';
 import { send } from '../kit/connection.ts';
 import { NoteField, noteOf } from '../kit/note-field.tsx';
 import type { Right } from '../kit/rules.ts';
@@ -96,6 +97,7 @@ function LeaseDialog({ change, onClose, onDone }: LeaseDialogProps): JSX.Element
       >
         {(type === 'grant' || type === 'acquire') && <TtlField ttl={ttl} isRequired isFirst />}
         <p>{effect}</p>
+        {type === 'grant' && <AuditNoteField note={note} />}
         {isEnding && <NoteField note={note} hint={TEXT.value.note} />}
       </ChangeForm>
     </Dialog>
