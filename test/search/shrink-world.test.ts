@@ -1,6 +1,7 @@
 /**
  * Shrinks a real world whose replicas have a planted bug.
  */
+import { readdirSync } from 'node:fs';
 import { beforeAll, describe, expect, test } from 'vitest';
 import type * as caseModule from '../harness/simulator/case.ts';
 import { CHOICE_KINDS } from '../harness/simulator/choices.ts';
@@ -9,17 +10,7 @@ import { importMutant } from '../support/mutant.ts';
 import { ACCEPTS_ALL } from '../support/mutations.ts';
 
 const FOLDERS = [
-  'runtime',
-  'config',
-  'paxos',
-  'levels',
-  'notices',
-  'kv',
-  'storage',
-  'transport',
-  'repair',
-  'replica',
-  'host',
+  ...readdirSync('src'),
   '../test/harness/simulator',
   '../test/harness/checkers',
   '../test/harness/memory-storage',
