@@ -159,7 +159,8 @@ export const BACKUPS: readonly Mutant[] = [
     title: 'a writer does not compare the files of another writer with the cluster',
     expected: ['B4'],
     mutations: [{ file: 'backup/log-copier.ts', find: '[end, ...files]', replace: '[end]' }],
-    hints: [184],
+    plan: { backups: true, backupFaults: ['disks are rolled back a little', 'writer pauses'] },
+    hints: [26, 184],
   },
   {
     ...COMMON,
