@@ -325,6 +325,7 @@ describe.skipIf(!hasBrowser)('a colleague reads in the history why', () => {
     await view.sees('was created');
     const colleague = await openWith(ADMIN, 'log');
     await colleague.sees('for the night shift');
+    expect([await view.faults(), await colleague.faults()]).toEqual([[], []]);
   });
 
   test('a lease was ended, and a lock released', async () => {
