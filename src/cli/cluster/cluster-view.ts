@@ -80,6 +80,15 @@ export async function reportsFrom(
   return told?.replicas ?? [];
 }
 
+/** Asks the leader of `view` if it is among the endpoints, and otherwise any replica. */
+export function leadersReports(
+  session: Session,
+  { leaderUrl }: ClusterStatus,
+): Promise<readonly MemberReport[]> {
+  const leader = session.endpoints.find((one) => one === leaderUrl);
+  return reportsFrom(session, leader);
+}
+
 /** Merges all replicas' warnings, since some, such as a slow disk, are only known locally. */
 export function warningsOf(
   best: ClusterStatus | undefined,

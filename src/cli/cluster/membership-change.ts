@@ -2,7 +2,7 @@
 import { type Stage, stagesOf, unreadyMembers } from '../../client/member-readiness.ts';
 import type { ChangeReport, LeaderMoved } from '../../client/routes/cluster.ts';
 import type { Send, Session, Write } from '../session.ts';
-import { reportsFrom, viewCluster } from './cluster-view.ts';
+import { leadersReports, viewCluster } from './cluster-view.ts';
 
 export interface ChangeOptions {
   readonly dryRun?: boolean;
@@ -33,8 +33,7 @@ async function describeDryRun(
 ): Promise<readonly (readonly [string, string])[]> {
   if (!('before' in report)) throw new Error('the replica sent no report of the dry run');
   const view = await viewCluster(session);
-  const leader = session.endpoints.find((one) => one === view.leaderUrl);
-  const unready = unreadyMembers(view, await reportsFrom(session, leader));
+  const unready = unreadyMembers(view, await leadersReports(session, view));
   const { after, before, eventually } = stagesOf(report, unready);
   return [
     ['now', describe(before)],

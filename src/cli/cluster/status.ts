@@ -9,7 +9,7 @@ import { amount } from '../progress.ts';
 import type { Session } from '../session.ts';
 import {
   countVoters,
-  reportsFrom,
+  leadersReports,
   viewCluster,
   viewFrom,
   votersSentence,
@@ -30,9 +30,8 @@ export async function status({ session }: Call<object>): Promise<void> {
     [...HEAD, ...optionalColumns(view).map(({ head }) => head)],
     view.members.map((member) => rowOf(member, view)),
   );
-  const leader = session.endpoints.find((one) => one === view.leaderUrl);
   const [reports, warnings] = await Promise.all([
-    reportsFrom(session, leader),
+    leadersReports(session, view),
     findWarnings(session, view),
   ]);
   const unready = unreadyMembers(view, reports);
