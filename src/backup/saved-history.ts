@@ -1,10 +1,7 @@
 /** The saved states of one cluster, in an archive or in single backups, as a restore consults them. */
-import { decodeBatch } from '../kv/batch-codec.ts';
-import { decodeCommand } from '../kv/command-codec.ts';
 import type { Level } from '../paxos/cluster-level.ts';
-import type { Command } from '../paxos/command.ts';
 import { type OpenedBackup, withBackup } from '../recovery/backup-streams.ts';
-import { type LaterRights, readRights } from '../recovery/later-rights.ts';
+import { hasSwitch, type LaterRights, readRights } from '../recovery/later-rights.ts';
 import { messageOf } from '../runtime/errors.ts';
 import type { BackupHead } from '../storage/state/backup-file.ts';
 import type { Position } from './archive-names.ts';
@@ -158,14 +155,4 @@ async function turnsAccessOn(archive: Archive, { slot }: Pick<Position, 'slot'>)
     if ((await read.catch(unlessUnreadable))?.commands.some(hasSwitch) === true) return true;
   }
   return false;
-}
-
-function hasSwitch(command: Command): boolean {
-  return (command.type === 'batch' ? decodeBatch(command.bytes) : []).some((bytes) => {
-    const { operation } = decodeCommand(bytes);
-    if (operation.type === 'usersChange') return operation.change.type === 'enable';
-    return (
-      operation.type === 'accessBegin' || (operation.type === 'accessSwitch' && operation.isOn)
-    );
-  });
 }

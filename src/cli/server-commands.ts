@@ -188,6 +188,10 @@ function addRecover(program: StrictCommand): void {
     )
     .option('--backup <file>', 'write the result as a backup instead, for "synod init --restore"')
     .option('--past-lost', 'with --write or --backup: also recover the slots after a lost one')
+    .option(
+      '--old-rights',
+      'with --write or --backup: keep the tokens, users and roles that a lost slot may have revoked',
+    )
     .option('--config <file>', `with --write: ${NEW_CONFIG}`)
     .addHelpText('after', SETTINGS_AND_STATUS);
   withShortRevisions(recover).action(async (options: RecoveryOptions) => {

@@ -18,7 +18,9 @@ import {
   roleKey,
 } from '../kv/access/user-records.ts';
 import { ROOT } from '../kv/access/users.ts';
+import { decodeBatch } from '../kv/batch-codec.ts';
 import { compareBytes } from '../kv/bytes.ts';
+import { decodeCommand } from '../kv/command-codec.ts';
 import type { Item } from '../kv/item.ts';
 import { isInRange } from '../kv/key-range.ts';
 import type { Key } from '../kv/key.ts';
@@ -29,6 +31,7 @@ import { kindOf } from '../kv/soundness/record-kinds.ts';
 import { type Flaw, quoted, RepairDraft } from '../kv/soundness/repair-draft.ts';
 import { checkState } from '../kv/soundness/state-check.ts';
 import { systemItem } from '../kv/system-records.ts';
+import type { Command } from '../paxos/command.ts';
 import { replaceItems } from '../storage/directory/new-state.ts';
 import { recordsOf, repairState } from '../storage/directory/state-repair.ts';
 import type { Engine } from '../storage/engine/engine.ts';
@@ -96,6 +99,17 @@ export async function readRights(
     else records.set(key, item);
   }
   return { records, timeMs, clock };
+}
+
+/** Whether the command turns access control on. */
+export function hasSwitch(command: Command): boolean {
+  return (command.type === 'batch' ? decodeBatch(command.bytes) : []).some((bytes) => {
+    const { operation } = decodeCommand(bytes);
+    if (operation.type === 'usersChange') return operation.change.type === 'enable';
+    return (
+      operation.type === 'accessBegin' || (operation.type === 'accessSwitch' && operation.isOn)
+    );
+  });
 }
 
 /** Changes a sound state, whose tokens have been aged until `nowMs`. Returns what it left out. */

@@ -14,6 +14,8 @@ export interface Plan {
   /** The slots to process, in order. */
   readonly steps: readonly SlotVerdict[];
   readonly firstLost: Slot | undefined;
+  /** Whether tokens, users and roles are kept although a lost slot may have revoked them. */
+  readonly oldRights: boolean;
   /** Every slot up to this one is already applied or has the verdict `certain`. */
   readonly certainUpTo: Slot;
   /** The highest slot mentioned in any surviving replica's data. */
@@ -25,7 +27,12 @@ export interface Plan {
   readonly highestEpoch: Epoch;
 }
 
-export function planRecovery(read: SurvivorsRead, options: { readonly pastLost: boolean }): Plan {
+interface PlanOptions {
+  readonly pastLost: boolean;
+  readonly oldRights?: boolean | undefined;
+}
+
+export function planRecovery(read: SurvivorsRead, options: PlanOptions): Plan {
   const { evidence, survivors } = read;
   refuseForks(survivors);
   const verdicts = [...judge(evidence)];
@@ -46,6 +53,7 @@ export function planRecovery(read: SurvivorsRead, options: { readonly pastLost: 
     verdicts,
     steps,
     firstLost: verdicts[lost]?.from,
+    oldRights: options.oldRights === true,
     certainUpTo: doubt === undefined ? highestSlot : doubt.from - 1,
     highestSlot,
     mayBeMore: mayHaveChosenMore(memberships.get(lastEpoch), survivors),

@@ -32,6 +32,7 @@ import type { Engine } from '../storage/engine/engine.ts';
 import { backupOf, type CheckedBackup, checkWhileStoring } from './backup-streams.ts';
 import { EMPTY_META, type StateIdentity } from '../storage/state/state-meta.ts';
 import { doubtfulRights, firstLogged, withdrawRights } from './doubtful-rights.ts';
+import { withdrawLostRights } from './lost-rights.ts';
 import { commandOf, type Plan } from './plan.ts';
 import { clockOf, Replay } from './replay.ts';
 import type { SurvivorsRead } from './survivors.ts';
@@ -153,7 +154,7 @@ async function recoverState(
   replay.onAnswer = ({ type }) => void (refused += Number(REFUSALS.has(type)));
   await takeOver(read, plan, engine, replay);
   if (doubts !== undefined) repairs.push(withdrawRights(engine, doubts), refusalFlaws(refused));
-  repairs.push(repairState(engine));
+  repairs.push(repairState(engine), withdrawLostRights(engine, read, plan));
   const clock = replay.clock ?? loggedClock(read);
   if (clock !== undefined) repairs.push(ageTokens(engine, ageOf(engine.timeMs, clock, Date.now())));
   return { engine, repairs: repairs.flat() };

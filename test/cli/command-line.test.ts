@@ -203,6 +203,7 @@ test.each([
   ['recover --dir . --dir .', 'is given twice'],
   ['recover --dir a --slot', 'did you mean --slots?'],
   ['recover --dir a --past-lost', '--past-lost: can only be used with --write'],
+  ['recover --dir a --old-rights', '--old-rights: can only be used with --write'],
   ['recover --dir a --config c', '--config: can only be used with --write'],
   ['recover --dir a --log-level info', '--log-level: can only be used with --write'],
   [`recover${' --dir a'.repeat(65)}`, 'at most 64 directories'],

@@ -30,8 +30,9 @@ const NEWER_SECRETS_WARNING =
   'that of "synod backup". Issue them again with "synod access add" or "renew", and hand them out';
 
 const CLOCK_WARNING =
-  "the revisions in this data are ahead of this machine's clock, so new revisions and lease " +
-  'ids may repeat those of an earlier restore. If the clock is wrong, set it and start over';
+  "the new revisions have to start ahead of this machine's clock, so they and new lease ids may " +
+  'repeat those of an earlier restore. That can happen within hours of another restore. If the ' +
+  'clock is wrong, set it and start over';
 
 const LUA_WARNING =
   'the new revisions have 15 digits, to stay above any that an earlier restore gave out. Clients in ' +

@@ -38,6 +38,7 @@ export interface RecoveryOptions {
   readonly slots?: boolean;
   readonly write?: boolean;
   readonly pastLost?: boolean;
+  readonly oldRights?: boolean;
   readonly shortRevisions?: boolean;
   readonly config?: string;
   /** A file to which the recovered state is written as a backup, instead of a data directory. */
@@ -64,7 +65,7 @@ export async function recover(options: RecoveryOptions, settings: ConfigSources)
 }
 
 function checkOptions(options: RecoveryOptions, settings: ConfigSources): void {
-  const { backup, config, dir = [], pastLost, write } = options;
+  const { backup, config, dir = [], oldRights, pastLost, write } = options;
   const flags = settings.flags.map(({ name }) => name);
   const { otherFlags = [] } = settings;
   const unknown = flags.map((flag) => unknownFlag(flag, [...otherFlags, '--help'])).find(Boolean);
@@ -79,6 +80,7 @@ function checkOptions(options: RecoveryOptions, settings: ConfigSources): void {
   if (backup !== undefined && !existsSync(dirname(backup)))
     throw new UsageError('--backup: name a local file, in a folder that exists');
   if (pastLost === true && backup === undefined) flags.unshift('--past-lost');
+  if (oldRights === true && backup === undefined) flags.unshift('--old-rights');
   if (write !== true && flags.length > 0) {
     throw new UsageError(`${flags[0]}: can only be used with --write`);
   }
@@ -125,7 +127,7 @@ async function reportAndRebuild(recovery: Recovery): Promise<void> {
   refuseMixedDirectories(directories);
   const read = await readSurvivors(directories);
   for (const survivor of read.survivors) print(survivorLines(survivor, read));
-  const plan = planRecovery(read, { pastLost: options.pastLost === true });
+  const plan = planRecovery(read, { ...options, pastLost: options.pastLost === true });
   print([...slotLines(plan, options.slots === true), ...summaryLines(plan, read)]);
   if (options.backup !== undefined) {
     const paths = { file: options.backup, scratch: join(scratch.path, 'new') };

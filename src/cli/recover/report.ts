@@ -21,7 +21,7 @@ const REASONS: Readonly<Record<Reason, string>> = {
   mayBe:
     'a survivor accepted this command; the missing replicas may have chosen it, or another one',
   chosenElsewhere:
-    'a command was chosen, but the survivor that knows this lacks it; using the vote of another survivor',
+    'a command was chosen, but no survivor can tell which; using the surviving vote with the highest ballot',
   contradiction: 'the survivors contradict each other, so the highest ballot is used',
   chosenAndGone: 'a command was chosen, and no survivor has it',
   mayBeGone: 'the missing replicas may have chosen a command, and no survivor has any',
@@ -131,12 +131,11 @@ export function summaryLines(plan: Plan, read: SurvivorsRead): readonly string[]
 
 function certaintyOf(leftOut: SurvivorsRead['leftOut']): string {
   if (leftOut === undefined) return 'Everything up to there is certain';
+  const damaged = 'It is damaged, but no intact state or log goes as far.';
+  if (leftOut.length === 0) return `${damaged} Records may be missing or outdated`;
   const records =
     leftOut.length === 1 ? '1 damaged record is' : `${leftOut.length} damaged records are`;
-  return (
-    `It is damaged, but no intact state or log goes as far. At least ${records} left out; ` +
-    'others may be missing or outdated'
-  );
+  return `${damaged} At least ${records} left out; others may be missing or outdated`;
 }
 
 function damageLines(leftOut: readonly string[]): readonly string[] {
