@@ -190,7 +190,7 @@ function addRecover(program: StrictCommand): void {
     .option('--past-lost', 'with --write or --backup: also recover the slots after a lost one')
     .option(
       '--old-rights',
-      'with --write or --backup: keep the tokens, users and roles that a lost slot may have revoked',
+      'with --write or --backup: keep tokens, users and roles despite a lost slot, even those revoked in slots that are not recovered',
     )
     .option('--config <file>', `with --write: ${NEW_CONFIG}`)
     .addHelpText('after', SETTINGS_AND_STATUS);

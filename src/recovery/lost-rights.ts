@@ -9,23 +9,29 @@ import { hasSwitch, withdrawLaterRights } from './later-rights.ts';
 import { commandOf, type Plan } from './plan.ts';
 import type { SurvivorsRead } from './survivors.ts';
 
+const DROPPED =
+  'left out all tokens, users and roles. Add them again with the admin token. To get them back, ' +
+  'even those revoked from that slot on, recover again with --old-rights';
+const KEPT =
+  'as --old-rights asks, whatever was revoked in a slot that is not recovered is valid again. ' +
+  'Before clients connect, check "synod access" and "etcdctl user list"';
+
 /** Call it on a sound state, after the log is replayed, whose writes need these rights. */
 export function withdrawLostRights(
   engine: Engine,
   { survivors }: SurvivorsRead,
   { firstLost, oldRights, verdicts }: Plan,
 ): readonly Flaw[] {
-  if (firstLost === undefined || oldRights) return [];
+  if (firstLost === undefined) return [];
   const doubt = `slot ${firstLost} is lost`;
+  if (oldRights) return [{ problem: doubt, remedy: KEPT }];
   const turnsOn =
     survivors.some(({ directory }) => guardedMarkOf(directory.root) === true) ||
     verdicts.some(
       ({ from, taken }) => from > firstLost && taken && hasSwitch(commandOf(taken, survivors)),
     );
   const flaws = withdrawLaterRights(engine, { doubt, turnsOn }, Date.now());
-  const remedy =
-    'left out all tokens, users and roles. Add them again with the admin token, or recover again with --old-rights';
   return flaws.length === 0
     ? []
-    : [...flaws, { problem: `${doubt}, and may have revoked any right`, remedy }];
+    : [...flaws, { problem: `${doubt}, and may have revoked any right`, remedy: DROPPED }];
 }

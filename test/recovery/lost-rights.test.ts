@@ -62,9 +62,10 @@ test.each([false, true])(
 );
 
 test('they stay if no slot is lost, or with --old-rights', async () => {
-  const all = { names: ['web', 'ann', 'writer'], said: '' };
-  expect(await recovered([GRANTS, NOTHING, NOTHING])).toMatchObject(all);
-  expect(await recovered([GRANTS, undefined, NOTHING], { oldRights: true })).toMatchObject(all);
+  const names = ['web', 'ann', 'writer'];
+  expect(await recovered([GRANTS, NOTHING, NOTHING])).toMatchObject({ names, said: '' });
+  const asked = await recovered([GRANTS, undefined, NOTHING], { oldRights: true });
+  expect(asked).toMatchObject({ names, said: expect.stringContaining('is valid again') });
 });
 
 test('access control is on if a dropped slot turned it on, and otherwise stays off', async () => {

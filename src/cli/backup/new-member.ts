@@ -31,8 +31,8 @@ const NEWER_SECRETS_WARNING =
 
 const CLOCK_WARNING =
   "the new revisions have to start ahead of this machine's clock, so they and new lease ids may " +
-  'repeat those of an earlier restore. That can happen within hours of another restore. If the ' +
-  'clock is wrong, set it and start over';
+  'repeat those of an earlier restore. That can happen if damaged data is recovered within ' +
+  'hours of another restore. If the clock is wrong, set it and start over';
 
 const LUA_WARNING =
   'the new revisions have 15 digits, to stay above any that an earlier restore gave out. Clients in ' +

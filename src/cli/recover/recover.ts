@@ -79,8 +79,10 @@ function checkOptions(options: RecoveryOptions, settings: ConfigSources): void {
     throw new UsageError(`${backup} exists: choose another name`);
   if (backup !== undefined && !existsSync(dirname(backup)))
     throw new UsageError('--backup: name a local file, in a folder that exists');
-  if (pastLost === true && backup === undefined) flags.unshift('--past-lost');
-  if (oldRights === true && backup === undefined) flags.unshift('--old-rights');
+  if ((pastLost ?? oldRights) === true && write !== true && backup === undefined) {
+    const flag = pastLost === true ? '--past-lost' : '--old-rights';
+    throw new UsageError(`${flag}: can only be used with --write or --backup`);
+  }
   if (write !== true && flags.length > 0) {
     throw new UsageError(`${flags[0]}: can only be used with --write`);
   }

@@ -126,7 +126,15 @@ export function summaryLines(plan: Plan, read: SurvivorsRead): readonly string[]
       ? 'no survivor has any later slot'
       : `${slots(above, highestSlot)}: ${counts}`;
   const damage = damageLines(leftOut ?? []);
-  return ['', state, ...damage, judged, takenLine(plan), ...missingLines(plan, read)];
+  return [
+    '',
+    state,
+    ...damage,
+    judged,
+    takenLine(plan),
+    ...rightsLines(plan),
+    ...missingLines(plan, read),
+  ];
 }
 
 function certaintyOf(leftOut: SurvivorsRead['leftOut']): string {
@@ -144,6 +152,11 @@ function damageLines(leftOut: readonly string[]): readonly string[] {
   const named = distinct.slice(0, MAX_LISTED).map((text) => `  left out: ${printable(text)}`);
   const more = distinct.length - named.length;
   return more > 0 ? [...named, `  and ${more} more`] : named;
+}
+
+function rightsLines({ firstLost, oldRights }: Plan): readonly string[] {
+  if (firstLost === undefined || oldRights) return [];
+  return ['a lost slot may have revoked any token, user or role, so none is recovered'];
 }
 
 function takenLine({ firstLost, steps }: Plan): string {
