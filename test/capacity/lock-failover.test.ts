@@ -48,6 +48,11 @@ test.for(['kill', 'pause'] as const)('all holders outlast a %s of the leader', a
     expect(lost).toEqual([]);
     leader.resume();
     await cluster.start();
+    // A resumed leader still says that it leads. Pausing it again would be no failover, and would
+    // raise its election timeout.
+    await expect
+      .poll(async () => (await leader.status())?.role, { timeout: FAULT_MS })
+      .toBe('follower');
   }
   expect(lost).toEqual([]);
   for (const job of jobs) job.signal('SIGTERM');
