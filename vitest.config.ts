@@ -19,6 +19,7 @@ export const ISOLATED = [
   'test/client/model.test.ts',
   'test/client/readiness-probes.test.ts',
   'test/released/applying-table.test.ts',
+  'test/storage/directory/optional-file.test.ts',
 ];
 
 const SEEDED = fileURLToPath(new URL('test/support/seeded-fast-check.ts', import.meta.url));
