@@ -1,13 +1,14 @@
 /** The ways in which replica 1 of three cannot serve. */
 import { cpSync, renameSync, rmSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'vitest';
 import type { Client } from '../../../src/client/client.ts';
 import type { ReplicaProcess } from '../../../src/dev/processes/replica-process.ts';
 import type { Shim } from '../../../src/dev/shim/shim.ts';
-import { PERIOD_MS } from '../../../src/monitoring/metrics/bounded-log.ts';
+import { LINES_PER_PERIOD, PERIOD_MS } from '../../../src/monitoring/metrics/bounded-log.ts';
 import type { ReplicaCluster } from '../../harness/processes/replica-cluster.ts';
 import { caughtUp, statusOf } from '../../support/cluster.ts';
-import { isUnderWay, SMALL, untilStatus } from '../../support/outdated-replica.ts';
+import { isUnderWay, printed, SMALL, untilStatus } from '../../support/outdated-replica.ts';
 
 export interface Scene {
   readonly cluster: ReplicaCluster;
@@ -44,14 +45,11 @@ const SNAPSHOT = {
   async check({ sick }: Scene) {
     const { appliedUpTo, members } = await statusOf(sick);
     expect(members[0]?.lag).toBeGreaterThan((members[1]?.floor ?? Infinity) - appliedUpTo);
-    const statuses = new Set<number>();
-    const logAfterRead = async () => {
-      statuses.add((await fetch(`${sick.clientUrl}/v1/kv/flag?timeout=1s`)).status);
-      return sick.wholeLog();
-    };
-    // Earlier slow requests may have used up the lines that are logged in this period.
-    await expect.poll(logAfterRead, { timeout: PERIOD_MS + 10_000 }).toContain('"cause":"catchUp"');
-    expect([...statuses]).toEqual([503]);
+    // On a busy machine, earlier slow requests use up the lines that are logged in one period.
+    const logged = sick.wholeLog().match(/slow request:/g) ?? [];
+    if (logged.length >= LINES_PER_PERIOD) await sleep(PERIOD_MS);
+    expect((await fetch(`${sick.clientUrl}/v1/kv/flag?timeout=1s`)).status).toBe(503);
+    await printed(sick, '"cause":"catchUp"');
   },
 };
 
