@@ -177,8 +177,8 @@ export class Housekeeping {
     const { diskSpeed, diskWaits, limits, loop, adaptiveTimeout, peers } = this.#options;
     const writingMs = loop.commit.busyMs(nowMs);
     adaptiveTimeout.tick(loop.core, nowMs, { lateMs, writingMs });
-    diskSpeed.tick(nowMs, Math.max(writingMs, diskWaits.busyMs(nowMs)));
-    const diskStalled = diskSpeed.isStalled(loop.core, adaptiveTimeout.extraMs, peers);
+    diskSpeed.tick(nowMs, Math.max(writingMs, diskWaits.busyMs(nowMs)), adaptiveTimeout.extraMs);
+    const diskStalled = diskSpeed.isStalled(loop.core, peers);
     const { extraTicks } = adaptiveTimeout;
     const isLeaderSending = peers.isLeaderSending(loop.core);
     const lateTicks = Math.floor(lateMs / limits.tickMs);

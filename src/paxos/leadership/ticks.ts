@@ -18,7 +18,7 @@ import { askPeers, checkCampaign } from './pre-vote.ts';
 import { retransmit } from './retransmission.ts';
 import { roleCause } from './role-causes.ts';
 import { graceTicksOf, leaderTimeoutTicksOf } from './timeouts.ts';
-import { tickTransfer } from './transfer.ts';
+import { resign, tickTransfer } from './transfer.ts';
 
 /** Advances the timeouts of a follower or candidate by one tick. */
 export function tickElection(
@@ -85,7 +85,7 @@ export function tickLeader(
   const { core } = context;
   for (const [peer, ticks] of role.ticksSinceHeard) role.ticksSinceHeard.set(peer, ticks + passed);
   if (diskStalled) {
-    stepDown(context, roleCause('own_disk_silent'));
+    resign(context, role, roleCause('own_disk_silent'));
     return;
   }
   if (!reachesQuorum(core, role)) {

@@ -17,9 +17,9 @@ import type { CoreState, Leader } from '../core-state.ts';
 import { isVoter } from '../membership.ts';
 import type { HandOver, TakeOver } from '../messages.ts';
 import { sendNow, type StepContext } from '../step-context.ts';
-import { stepDown } from './election.ts';
+import { answersLeader, stepDown } from './election.ts';
 import { sendHeartbeats } from './heartbeats.ts';
-import { roleCause } from './role-causes.ts';
+import { type RoleCause, roleCause } from './role-causes.ts';
 import { leaderTimeoutTicksOf } from './timeouts.ts';
 
 /** How many slots a healthy successor may lag. Followers outside the quorum often lag by 1 or 2. */
@@ -73,6 +73,19 @@ export function endBatches(context: StepContext, role: Leader): void {
   // Promise the successor's expected ballot now, so that its `prepare` needs no disk write.
   promise(context, { round: role.ballot.round + 1, leader: to });
   sendNow(context, to, { ...takeOverOf(core, role), proposedUpTo: role.nextSlot - 1 });
+}
+
+/**
+ * Steps down at once, without a write, and asks a voter with a working disk to take over. Otherwise
+ * the followers would wait an election timeout for a leader that is gone, as they do if this fails.
+ */
+export function resign(context: StepContext, role: Leader, why: RoleCause): void {
+  const { core } = context;
+  const voters = [...(role.recentVotes.get(core.learner.chosenUpTo) ?? [])];
+  const to = role.transfer?.to ?? voters.find((id) => id !== core.self && answersLeader(core, id));
+  if (to !== undefined)
+    sendNow(context, to, { ...takeOverOf(core, role), proposedUpTo: role.nextSlot - 1 });
+  stepDown(context, why);
 }
 
 export function tickTransfer(context: StepContext, role: Leader): void {

@@ -29,6 +29,7 @@ const HUNG_AFTER = 5;
 export class DiskSpeed {
   readonly #timeoutMs: number;
   #busyMs = 0;
+  #isOverdue = false;
   /** A sliding maximum: recent slow operations, from the oldest and slowest to the newest. */
   #peaks: { readonly tookMs: number; readonly atMs: number }[] = [];
 
@@ -36,9 +37,14 @@ export class DiskSpeed {
     this.#timeoutMs = diskTimeoutMs;
   }
 
-  /** Updates the peak disk latency. `busyMs` is the age of the oldest pending disk operation. */
-  tick(nowMs: number, busyMs: number): void {
+  /**
+   * Updates the peak disk latency. `busyMs` is the age of the oldest pending disk operation, and
+   * `extraMs` is what the adaptive timeout adds to its limit. An overdue disk stays overdue even
+   * if `extraMs` grows: in an election, the pending write itself makes it grow.
+   */
+  tick(nowMs: number, busyMs: number, extraMs = 0): void {
     this.#busyMs = busyMs;
+    this.#isOverdue = busyMs > this.#timeoutMs + (this.#isOverdue ? 0 : extraMs);
     const sinceMs = nowMs - REPORTED_FOR * this.#timeoutMs;
     this.#peaks = this.#peaks.filter(({ atMs, tookMs }) => atMs >= sinceMs && tookMs > busyMs);
     if (busyMs > REPORTED_FROM * this.#timeoutMs) this.#peaks.push({ tookMs: busyMs, atMs: nowMs });
@@ -63,12 +69,8 @@ export class DiskSpeed {
    * Whether this replica's disk is too slow for it to lead. `slowDiskMsOf` is `undefined` for an
    * unreachable peer, which may be part of a faster quorum but is not evidence of one.
    */
-  isStalled(
-    core: CoreState,
-    extraMs: number,
-    peers: { slowDiskMsOf(id: ReplicaId): number | undefined },
-  ): boolean {
-    if (this.#busyMs <= this.#timeoutMs + extraMs) return false;
+  isStalled(core: CoreState, peers: { slowDiskMsOf(id: ReplicaId): number | undefined }): boolean {
+    if (!this.#isOverdue) return false;
     const { membership, self } = core;
     const notSlow = membership.members
       .map(({ id }) => id)

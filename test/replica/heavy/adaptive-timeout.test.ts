@@ -266,6 +266,42 @@ describe('a slow disk', () => {
     expect(failoverMs(world, followers)).toBeLessThan(2_000);
   });
 
+  test.each([true, false])('a leader whose disk hung does not campaign (heard: %s)', (isHeard) => {
+    const world = calmWorld();
+    const { followers, leader } = world;
+    const { core: own } = world.host(leader).replica ?? expect.unreachable();
+    const { promised } = own.acceptor;
+    world.replica(leader).hangDisk(5_500);
+    world.write(leader, put('a'));
+    world.runMs(DEFAULT_REPLICA_LIMITS.diskTimeoutMs - 50);
+    if (!isHeard) world.network.cut(followers.map((id) => [leader, id]));
+    world.until(() => own.role.name !== 'leader', 'step-down');
+    world.runMs(tickMs);
+    world.network.cut([]);
+    const roles = new Set<string>();
+    for (let left = 10_000; left > 0; left -= tickMs) {
+      roles.add(own.role.name);
+      world.runMs(tickMs);
+    }
+    expect([...roles]).toEqual(['follower']);
+    expect(own.acceptor.promised).toEqual({ round: promised.round + 1, leader: world.leader });
+  });
+
+  test('followers with long timeouts replace a leader as soon as it gives up its hung disk', () => {
+    const world = calmWorld();
+    for (const stallMs of [200, 400, 800, 1_100]) {
+      for (const replica of world.replicas) replica.pause(stallMs);
+      world.runMs(stallMs + 500);
+    }
+    const { followers, leader } = world;
+    world.replica(leader).hangDisk(Infinity);
+    world.write(leader, put('a'));
+    world.until(() => world.host(leader).status().role !== 'leader', 'step-down');
+    expect(Math.min(...timeoutsOf(world, followers))).toBeGreaterThan(3 * MIN_MS);
+    expect(failoverMs(world, followers)).toBeLessThan(MIN_MS / 3);
+    expectService(world, followers);
+  });
+
   test('if all disks hang, the leader stays, and no replica is ready', () => {
     const world = calmWorld();
     for (const replica of world.replicas) replica.hangDisk(60_000);
