@@ -137,6 +137,7 @@ const NO_OTHER_HARM = {
   lostDiskEveryMs: 0,
   rolledBackDiskEveryMs: 0,
   lostStateEveryMs: 0,
+  flippedStaging: 0,
   diskErrorEveryMs: 0,
   hungDiskEveryMs: 0,
   noRoomEveryMs: 0,
@@ -146,12 +147,15 @@ const NO_OTHER_HARM = {
   flapEveryMs: 0,
   closeEveryMs: 0,
   loss: 0,
+  lostType: '',
+  pullRefusal: 0,
+  slowness: 0,
 } as const;
 
 /** The share of worlds. */
 const WITH_TURNOVER = 0.04;
 /** Each rejoining takes a second or more, so a world with few events would end first. */
-const MIN_EVENTS = 12_000;
+const EVENTS_PER_PEER = 12_000;
 const FEW_SLOTS = 5;
 
 export function withTurnover(random: Random, plan: Plan): Plan {
@@ -168,7 +172,7 @@ export function withTurnover(random: Random, plan: Plan): Plan {
     // Other disk damage would use up the failures that can be tolerated, and other faults would
     // keep replicas away all the time.
     ...NO_OTHER_HARM,
-    events: Math.max(plan.events, MIN_EVENTS),
+    events: Math.max(plan.events, EVENTS_PER_PEER * (plan.replicas - 1)),
     limits: { ...limits, logMargins },
   };
 }
