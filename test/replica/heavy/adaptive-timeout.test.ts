@@ -269,7 +269,8 @@ describe('a slow disk', () => {
   test.each([true, false])('a leader whose disk hung does not campaign (heard: %s)', (isHeard) => {
     const world = calmWorld();
     const { followers, leader } = world;
-    const { core: own } = world.host(leader).replica ?? expect.unreachable();
+    const own = world.host(leader).replica?.core;
+    if (own === undefined) throw new Error('the leader has no state');
     const { promised } = own.acceptor;
     world.replica(leader).hangDisk(5_500);
     world.write(leader, put('a'));
