@@ -90,7 +90,7 @@ export const ACCESS: readonly Mutant[] = [
       },
     ],
     plan: { ...CHANGING_RIGHTS, hasExpiringTokens: true },
-    hints: [1],
+    hints: [2],
   },
   {
     id: 'O891',
@@ -135,7 +135,7 @@ export const ACCESS: readonly Mutant[] = [
       },
     ],
     plan: TEAMS,
-    hints: [1],
+    hints: [5],
   },
   {
     id: 'O952',
@@ -206,7 +206,7 @@ export const ACCESS: readonly Mutant[] = [
       { file: 'storage/engine/engine.ts', find: 'wallMs, change.authorship)', replace: 'wallMs)' },
     ],
     plan: { tokensEveryMs: 200, queryEveryMs: 10 },
-    hints: [130],
+    hints: [30],
   },
   {
     id: 'O956',

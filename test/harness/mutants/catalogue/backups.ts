@@ -75,7 +75,7 @@ export const BACKUPS: readonly Mutant[] = [
         replace: '(isComplete(base) || base.bytes > 0) && ageOf',
       },
     ],
-    hints: [70],
+    hints: [72],
   },
   {
     ...COMMON,

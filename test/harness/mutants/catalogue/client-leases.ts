@@ -221,7 +221,7 @@ export const CLIENT_LEASES: readonly Mutant[] = [
       },
     ],
     plan: { ...CONTENDED_LOCKS, replicas: 3, clients: 4, framed: true },
-    hints: [1],
+    hints: [104],
   },
   {
     id: 'O970',

@@ -136,7 +136,7 @@ export const COMPACTION: readonly Mutant[] = [
       },
     ],
     plan: { ...SHORT_LOGS, crashEveryMs: 0, slowness: 0.2, slowMs: 150, loss: 0.1 },
-    hints: [7],
+    hints: [9],
   },
   {
     id: 'O332',

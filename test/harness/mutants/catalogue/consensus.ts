@@ -93,7 +93,7 @@ export const CONSENSUS: readonly Mutant[] = [
       },
     ],
     plan: OVERLAPPING_READS,
-    hints: [84],
+    hints: [98],
   },
   {
     id: 'O07',

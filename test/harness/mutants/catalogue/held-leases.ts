@@ -75,7 +75,7 @@ export const HELD_LEASES: readonly Mutant[] = [
     expected: ['I17'],
     mutations: [{ file: 'paxos/member-leases/holding.ts', find: ' && !held.hasStop', replace: '' }],
     plan: STOPS,
-    hints: [1],
+    hints: [11],
   },
   {
     id: 'O865',
@@ -90,7 +90,7 @@ export const HELD_LEASES: readonly Mutant[] = [
       },
     ],
     plan: HOLDERS,
-    hints: [4],
+    hints: [1],
   },
   {
     id: 'O866',

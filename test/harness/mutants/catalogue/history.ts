@@ -54,7 +54,7 @@ export const HISTORY: readonly Mutant[] = [
           '    return entry === undefined || !this.isInMemory(key) ? undefined : this.#itemOf(entry);',
       },
     ],
-    hints: [1],
+    hints: [2],
   },
   {
     id: 'M82',
@@ -239,7 +239,7 @@ export const HISTORY: readonly Mutant[] = [
       engine: { ...PLAIN_STATE.engine, segmentBytes: 1, checkpointBytes: 1 },
       watchers: 2,
     },
-    hints: [2],
+    hints: [1],
   },
   {
     id: 'O114',

@@ -179,7 +179,7 @@ export const LEADERSHIP: readonly Mutant[] = [
       },
     ],
     plan: { ...CALM, events: 500, frozen: 1 },
-    hints: [4],
+    hints: [13],
   },
   {
     id: 'O13',

@@ -158,7 +158,7 @@ export const LOG: readonly Mutant[] = [
         replace: '  if (role.inFlight.size !== 2) role.nextSlot += 1;\n  const entry',
       },
     ],
-    hints: [10],
+    hints: [31],
   },
   {
     id: 'M43',

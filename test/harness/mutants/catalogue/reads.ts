@@ -137,7 +137,7 @@ export const READS: readonly Mutant[] = [
     context.effects.push({ type: 'readIndexed', nonce, readIndex, ballot });`,
       },
     ],
-    hints: [2],
+    hints: [1],
   },
   {
     id: 'M61',

@@ -90,7 +90,7 @@ export const RESUBMISSION: readonly Mutant[] = [
       },
     ],
     like: 72,
-    hints: [1],
+    hints: [17],
   },
   {
     id: 'O209',
@@ -119,7 +119,7 @@ export const RESUBMISSION: readonly Mutant[] = [
         replace: "    writes.settle(request, { type: 'notApplied', reason: 'noLeader' });",
       },
     ],
-    hints: [10],
+    hints: [20],
   },
   {
     id: 'O211',

@@ -63,7 +63,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
       },
     ],
     plan: THREE,
-    hints: [34],
+    hints: [4],
   },
   {
     id: 'O764',
@@ -134,7 +134,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
       { file: 'paxos/reads/quorum-reads.ts', find: ' || open.nonce !== nonce', replace: '' },
     ],
     plan: DISTANT_FIVE,
-    hints: [7],
+    hints: [6],
   },
   {
     id: 'O852',
@@ -164,7 +164,7 @@ export const SHARED_VOTES: readonly Mutant[] = [
       },
     ],
     plan: DISTANT_FIVE,
-    hints: [1],
+    hints: [2],
   },
   {
     id: 'O854',

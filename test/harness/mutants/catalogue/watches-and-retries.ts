@@ -43,7 +43,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
         replace: 'end: GENERATION_RECORDS.end',
       },
     ],
-    hints: [10],
+    hints: [23],
   },
   {
     id: 'M65b',
@@ -57,7 +57,7 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
         replace: 'const isFull = bytes > limits.bytes;',
       },
     ],
-    hints: [2],
+    hints: [3],
   },
   {
     id: 'M81',
@@ -128,6 +128,6 @@ export const WATCHES_AND_RETRIES: readonly Mutant[] = [
         replace: 'const base = before === undefined ? 0 : (numberIn(before.value) ?? 0);',
       },
     ],
-    hints: [1],
+    hints: [9],
   },
 ];
