@@ -121,6 +121,8 @@ test('progress shows the rate and the time left', async () => {
   });
   const untilMs = performance.now() + 250;
   while (performance.now() < untilMs) progress.at(1_000_000);
+  // The process may have stalled until the end of the loop.
+  progress.at(1_000_000);
   expect(notes.text).toMatch(/1 MB {2}[\d.]+ MB\/s {2}25% {2}\d+ s left/);
   progress.end();
   expect(notes.text.endsWith('\r\u001B[K')).toBe(true);
