@@ -32,15 +32,11 @@ export function checkReadsOverLongLinks(world: HealedWorld): boolean {
   record('fault', `each link takes ${Math.round(oneWayMs)} ms from now on`);
   network.lengthen(idsOf(replicas), oneWayMs);
   const withinMs = 2 * ROUND_TRIPS * oneWayMs;
-  const startMs = time.nowMs();
+  const untilMs = time.nowMs() + withinMs;
   const waiting = new Set(replicas.map((replica) => replica.id));
   const refused: string[] = [];
   const { damagedStates } = ghost;
   const mayRestart = (): boolean => mayBeDamaged(plan) || ghost.damagedStates > damagedStates;
-  const leading = replicas.filter(isLeading).map(({ host }) => ({ host, before: host?.replica }));
-  // A leader that finds old damage in its state starts again, so the reads wait for an election.
-  const needsElection = (): boolean =>
-    ghost.damagedStates > damagedStates && leading.some((one) => one.host?.replica !== one.before);
   for (const { host, id } of replicas) {
     host?.read({ consistency: 'linearizable', deadlineMs: 2 * withinMs }, (grant) => {
       waiting.delete(id);
@@ -48,7 +44,7 @@ export function checkReadsOverLongLinks(world: HealedWorld): boolean {
         refused.push(`${id}: ${grant.reason}`);
     });
   }
-  runWhile(() => waiting.size > 0 && time.nowMs() < startMs + (needsElection() ? 2 : 1) * withinMs);
+  runWhile(() => waiting.size > 0 && time.nowMs() < untilMs);
   probes.reached('farReads');
   const problem = [...refused, ...[...waiting].map((id) => `${id}: no answer`)].join(', ');
   check(problem === '', 'L2: reads take a few round trips, even over very slow links', problem);
