@@ -195,7 +195,7 @@ export class World {
     if (bounds.canSettle) upgradeAll(ending, bounds.recoveryMs(this.ghost.chosen.size));
     if (bounds.canSettle) checkMaintenanceEnds(ending, bounds.recoveryMs(this.ghost.chosen.size));
     const isOver =
-      checkReadsOverLongLinks(ending) ||
+      checkReadsOverLongLinks(ending, bounds) ||
       !bounds.canSettle ||
       checkElectionOnSlowDisks(ending, bounds);
     if (!isOver) checkQuietWrites(ending);

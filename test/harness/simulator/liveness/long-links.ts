@@ -5,7 +5,9 @@
 import { check } from '../ghost/invariant.ts';
 import type { Plan } from '../plan/plan.ts';
 import { idsOf, isLeading, isReady } from '../replica/replica-status.ts';
+import type { LivenessBounds } from './bounds.ts';
 import type { HealedWorld } from './healed-world.ts';
+import { repairHiddenDamage } from './hidden-damage.ts';
 
 /** The share of the possible worlds that do this. */
 const FAR = 0.5;
@@ -21,13 +23,14 @@ const SPARE_TICKS = 2;
 const SPARE_MS = 10;
 
 /** Returns whether the links have been made slow. */
-export function checkReadsOverLongLinks(world: HealedWorld): boolean {
+export function checkReadsOverLongLinks(world: HealedWorld, bounds: LivenessBounds): boolean {
   const { ghost, network, plan, probes, replicas, runWhile, record, time } = world;
   const random = world.streams.of('far reads');
   const lengths = ONE_WAY.map((share) => share * longestRetryMs(plan));
   const possible = lengths.filter((ms) => isPossible(world, ms));
   if (!random.chance(FAR) || possible.length === 0 || !world.choices.makes('farLinks'))
     return false;
+  repairHiddenDamage(world, bounds);
   const oneWayMs = random.pick(possible);
   record('fault', `each link takes ${Math.round(oneWayMs)} ms from now on`);
   network.lengthen(idsOf(replicas), oneWayMs);

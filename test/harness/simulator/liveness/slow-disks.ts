@@ -9,6 +9,7 @@ import type { LivenessBounds } from './bounds.ts';
 import { appliedBy, isLeading, isReady } from '../replica/replica-status.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
 import type { HealedWorld } from './healed-world.ts';
+import { repairHiddenDamage } from './hidden-damage.ts';
 
 /** The share of the possible worlds that do this. */
 const SLOW = 0.5;
@@ -28,6 +29,7 @@ export function checkElectionOnSlowDisks(world: HealedWorld, bounds: LivenessBou
   const { choices, probes, replicas, streams, record, runWhile, time } = world;
   const operationMs = OPERATION * timeoutMs;
   if (!streams.of('slow disks').chance(SLOW) || !isPossible(world, operationMs)) return false;
+  // With the leader down, a replica that finds damage might leave the rest without a quorum.
   repairHiddenDamage(world, bounds);
   // Watches that catch up may still be reading. A real replica keeps such reads out of the way
   // of its log (disk-files.ts), but a simulated disk has one queue.
@@ -50,22 +52,6 @@ export function checkElectionOnSlowDisks(world: HealedWorld, bounds: LivenessBou
   awaitSlowElection(world, others, timeoutMs);
   probes.reached('slowElection');
   return true;
-}
-
-/**
- * A replica that finds damage stops voting until it has a new state. With the leader down too, the
- * rest might be no quorum. So old damage is found and repaired while the disks are still fast.
- */
-function repairHiddenDamage(world: HealedWorld, bounds: LivenessBounds): void {
-  const { ghost, replicas, runWhile, time } = world;
-  const isWell = (): boolean => replicas.every(isReady) && !isChanging(ghost, replicas);
-  for (const replica of replicas.filter(({ id }) => ghost.hasDamagedState(id))) {
-    replica.restartAndVerify();
-    // A start may also find damage in the log, and then the replica rejoins.
-    const untilMs = time.nowMs() + bounds.recoveryMs(ghost.chosen.size) + bounds.readmissionMs(1);
-    runWhile(() => !isWell() && time.nowMs() < untilMs);
-    check(isWell(), 'L4: a replica repairs its damaged state', `replica ${replica.id}`);
-  }
 }
 
 /** One of these replicas must become leader, and apply a new slot. */
