@@ -8,6 +8,9 @@ import path from 'node:path';
  * Its arguments are the descendants' tag, the grace period in seconds, and whether descriptor 3 is
  * a ticket. It starts before the program; if it never learns the pid or process group, the tag alone
  * finds the program. The end of its input means that `synod` has died.
+ *
+ * A cancelled `sleep` gets SIGKILL: just after the fork it would lose a SIGTERM, and the watchdog
+ * would wait for it instead of reading its next order.
  */
 const SCRIPT = `mark=$1 grace=$2 ticket=$3 target= timers=
 others() {
@@ -20,7 +23,11 @@ others() {
 end() { all="$target $(others)"; for signal; do kill -s $signal -- $all; done; }
 stop() { if [ -z "$ticket" ] || read -r line <&3; then end TERM CONT; fi; }
 after() {
-  (trap 'kill $!; wait; exit' TERM; sleep $1 & wait $! && $2) & timers="$timers $!"
+  earlier=$!
+  (
+    trap '[ "$!" = "$earlier" ] || kill -s KILL $!; wait; exit' TERM
+    sleep $1 & wait $! && $2
+  ) & timers="$timers $!"
 }
 cancel() { [ -z "$timers" ] || { kill $timers; wait $timers; }; timers=; }
 trap cancel EXIT
