@@ -150,7 +150,9 @@ test.each(['start', 'cluster'])(
     const listen = { client: { port }, peer: { port: port + 1 } };
     writeFileSync(config, JSON.stringify({ replicaId: 1, dataDir: makeFolder(), listen, members }));
     const words =
-      script === 'start' ? ['--config', config] : ['--port', `${port}`, '--data', makeFolder()];
+      script === 'start'
+        ? ['--config', config]
+        : ['--replicas', '1', '--port', `${port}`, '--data', makeFolder()];
     const npm = spawn('npm', ['run', script, '--', ...words], {
       cwd: script === 'start' ? place : '.',
       detached: true,

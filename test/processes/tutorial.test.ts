@@ -7,10 +7,10 @@
  *   sh live       reads mirrors, which may be a moment behind, so it is repeated until they agree
  *   sh terminal   keeps running
  */
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { freePorts } from '../../src/dev/processes/ports.ts';
 import { type Ended, freeBasePort, makeFolder, runProgram } from './launcher.ts';
 
@@ -30,6 +30,10 @@ const steps = [...page.matchAll(STEP)].map(([, label = '', script = '', shown = 
   shown: patternOf(shown),
 }));
 
+/** What cleans up after the last step, in reverse order. */
+const ends: (() => Promise<void> | void)[] = [];
+const whenOver = (end: (typeof ends)[number]): void => void ends.unshift(end);
+
 /** Matches these whole lines in this order, whatever the width of their columns. */
 function patternOf(shown: string): RegExp {
   const lines = shown.split('\n').map((line) =>
@@ -41,14 +45,14 @@ function patternOf(shown: string): RegExp {
   return new RegExp(lines.map((line) => `^ *${line}$`).join('[^]+'), 'm');
 }
 
-/** Returns a function that gives the output so far. The test ends with Ctrl-C. */
+/** Returns a function that gives the output so far. The tutorial ends with Ctrl-C. */
 function openTerminal(script: string, env: NodeJS.ProcessEnv): () => Promise<Ended> {
   const child = spawn('sh', ['-euc', script], { detached: true, env });
   let output = '';
   for (const stream of [child.stdout, child.stderr])
     stream.setEncoding('utf8').on('data', (text: string) => (output += text));
   const ended = new Promise((resolve) => child.once('close', resolve));
-  onTestFinished(async () => {
+  whenOver(async () => {
     if (child.pid !== undefined && child.exitCode === null) process.kill(-child.pid, 'SIGINT');
     await ended;
   });
@@ -57,7 +61,7 @@ function openTerminal(script: string, env: NodeJS.ProcessEnv): () => Promise<End
 
 /** Saves the shop, and returns what stands in for the reader's machine. */
 async function prepareMachine() {
-  const data = makeFolder();
+  const data = makeFolder(whenOver);
   const folder = path.dirname(data);
   mkdirSync(path.join(folder, 'node_modules'));
   symlinkSync(path.resolve('.'), path.join(folder, 'node_modules', 'synod'));
@@ -84,11 +88,23 @@ test('every block of the tutorial is the shop, a command or its output', () => {
   expect(page.match(/^```/gm)).toHaveLength(2 * (1 + 2 * steps.length));
 });
 
-test('each step of the tutorial prints what the page shows', async ({ skip }) => {
-  skip((await runProgram('sh', ['-c', 'curl --version'])).status !== 0, 'curl is missing');
-  const { env, here } = await prepareMachine();
+describe('the tutorial prints what the page shows', () => {
+  const hasCurl = spawnSync('curl', ['--version']).status === 0;
+  let machine: Awaited<ReturnType<typeof prepareMachine>>;
   let revision = '';
-  for (const { label, script, shown } of steps) {
+  let done = 0;
+  beforeAll(async () => {
+    machine = await prepareMachine();
+  });
+  afterAll(async () => {
+    for (const end of ends) await end();
+  });
+
+  const numbered = steps.map((step, at) => ({ ...step, number: at + 1 }));
+  test.for(numbered)('step $number', async ({ label, number, script, shown }, { skip }) => {
+    skip(!hasCurl, 'curl is missing');
+    expect(done, 'the steps before this one').toBe(number - 1);
+    const { env, here } = machine;
     const typed = here(script).replace('REVISION', revision);
     const look =
       label === 'terminal'
@@ -105,5 +121,6 @@ test('each step of the tutorial prints what the page shows', async ({ skip }) =>
     };
     const output = await (['terminal', 'live'].includes(label) ? vi.waitFor(check, WAIT) : check());
     if (script.includes('history')) revision = /^\d+/m.exec(output)?.[0] ?? '';
-  }
+    done = number;
+  });
 });

@@ -1,7 +1,13 @@
 /** A few simulated clusters, under all faults. The suites `unit` and `search` run other seeds. */
 import { expect, test } from 'vitest';
-import { lacksOf, runWorld } from '../harness/simulator/tests/worlds.ts';
+import { lacksOf, resultOf } from '../harness/simulator/tests/worlds.ts';
 
-test('seeds 341 to 350 keep every invariant and make progress', () => {
-  expect(lacksOf(Array.from({ length: 10 }, (_, at) => runWorld(341 + at)))).toEqual([]);
+const SEEDS = Array.from({ length: 10 }, (_, at) => 341 + at);
+
+test.each(SEEDS)('seed %i keeps every invariant', (seed) => {
+  expect(() => resultOf(seed)).not.toThrow();
+});
+
+test('these seeds make progress', () => {
+  expect(lacksOf(SEEDS.map(resultOf))).toEqual([]);
 });

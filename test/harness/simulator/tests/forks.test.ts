@@ -1,14 +1,26 @@
 import { expect, test } from 'vitest';
 import { PROBES } from '../probes/probes.ts';
 import { World } from '../world.ts';
+import { seedsUpTo } from './worlds.ts';
 
+/** Usually enough for every kind of fork. */
+const SEEDS = 10;
 const MAX_SEEDS = 60;
 const features = ['nonVoters', 'memberChanges', 'rejoins', 'forks'] as const;
 
-test('the history of the majority continues after every kind of fork', () => {
-  const missed = new Set(Object.keys(PROBES).filter((name) => name.startsWith('fork')));
-  for (let seed = 1; seed <= MAX_SEEDS && missed.size > 0; seed += 1) {
-    for (const name of new World({ seed, plan: { features } }).run().probes) missed.delete(name);
-  }
+const missed = new Set(Object.keys(PROBES).filter((name) => name.startsWith('fork')));
+const left = new Set(seedsUpTo(MAX_SEEDS));
+
+function run(seed: number): void {
+  left.delete(seed);
+  for (const name of new World({ seed, plan: { features } }).run().probes) missed.delete(name);
+}
+
+test.each(seedsUpTo(SEEDS))('the history of the majority continues in seed %i', (seed) => {
+  expect(() => run(seed)).not.toThrow();
+});
+
+test('it continues after every kind of fork', () => {
+  for (const seed of left) if (missed.size > 0) run(seed);
   expect([...missed]).toEqual([]);
 });

@@ -7,6 +7,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { loadXxh64 } from '../../../../src/storage/xxh64.ts';
 import { World } from '../world.ts';
+import { seedsUpTo } from './worlds.ts';
 
 const SEEDS = 12;
 
@@ -60,14 +61,14 @@ function hashOf(seed: number): string {
 describe('a simulated world', () => {
   afterEach(() => vi.restoreAllMocks());
 
-  test('runs to its end without using the machine', () => {
-    const hashes: string[] = [];
+  const hashes = new Set<string>();
+
+  test.each(seedsUpTo(SEEDS))('runs to its end without using the machine (seed %i)', (seed) => {
+    const earlier = hashes.size;
     // This reads code, as an import does.
     loadXxh64();
-    trapped(() => {
-      for (let seed = 1; seed <= SEEDS; seed += 1) hashes.push(hashOf(seed));
-    });
-    expect(new Set(hashes).size).toBe(SEEDS);
+    trapped(() => hashes.add(hashOf(seed)));
+    expect(hashes.size).toBe(earlier + 1);
   });
 
   test('fails if it uses the machine', () => {

@@ -5,9 +5,8 @@
  */
 import { describe, expect, test } from 'vitest';
 import { PROBES, type ProbeName } from '../probes/probes.ts';
-import type { WorldResult } from '../world.ts';
 import { PROBES_OF } from './probes/probes-by-kind.ts';
-import { lacksOf, runWorld } from './worlds.ts';
+import { lacksOf, resultOf, runWorld, seedsUpTo } from './worlds.ts';
 
 /** Enough for most of the probes. */
 const SEEDS = 40;
@@ -36,24 +35,18 @@ const COMMON: readonly ProbeName[] = [
   'faultCrash',
 ];
 
-const results = new Map<number, WorldResult>();
-
-/** The result of a seed, which is run only once for all tests. */
-function resultOf(seed: number): WorldResult {
-  const known = results.get(seed) ?? runWorld(seed);
-  results.set(seed, known);
-  return known;
-}
-
 function reachedBy(worlds: number): Set<ProbeName> {
-  return new Set(Array.from({ length: worlds }, (_, at) => resultOf(at + 1).probes).flat());
+  return new Set(seedsUpTo(worlds).flatMap((seed) => resultOf(seed).probes));
 }
 
 describe('simulated worlds', () => {
-  test(`seeds 1 to ${SEEDS} keep every invariant and make progress`, () => {
-    const worlds = Array.from({ length: SEEDS }, (_, at) => resultOf(at + 1));
-    expect(lacksOf(worlds)).toEqual([]);
-  }, 120_000);
+  test.each(seedsUpTo(SEEDS))('seed %i keeps every invariant', (seed) => {
+    expect(() => resultOf(seed)).not.toThrow();
+  });
+
+  test(`seeds 1 to ${SEEDS} make progress`, () => {
+    expect(lacksOf(seedsUpTo(SEEDS).map(resultOf))).toEqual([]);
+  });
 
   test('two runs of a seed are identical', () => {
     for (const seed of [3, 5, 8]) expect(runWorld(seed)).toEqual(resultOf(seed));

@@ -8,6 +8,10 @@ const MIN_EVENTS = 1_000;
 /** The least that an average world must do for the checks to mean anything. */
 const LEAST = { applied: 20, reads: 10, leaders: 2 } as const;
 
+export function seedsUpTo(last: number): readonly number[] {
+  return Array.from({ length: last }, (_, at) => at + 1);
+}
+
 /** Runs a world; a failure names the command that replays it. */
 export function runWorld(seed: number): WorldResult {
   try {
@@ -17,6 +21,15 @@ export function runWorld(seed: number): WorldResult {
       cause: error,
     });
   }
+}
+
+const results = new Map<number, WorldResult>();
+
+/** The result of a seed, which is run only once for all tests. */
+export function resultOf(seed: number): WorldResult {
+  const known = results.get(seed) ?? runWorld(seed);
+  results.set(seed, known);
+  return known;
 }
 
 /** Describes what these worlds did too little of. */

@@ -5,6 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { CHOICE_KINDS, Choices } from '../../choices.ts';
 import { faultsMade, type ProbeName, Probes } from '../../probes/probes.ts';
 import { World, type WorldOptions } from '../../world.ts';
+import { seedsUpTo } from '../worlds.ts';
 import { PROBES_OF } from './probes-by-kind.ts';
 
 const SEEDS = 24;
@@ -28,10 +29,10 @@ describe('probes', () => {
     expect(withPeers.filter((name) => calm.has(name))).toEqual([]);
   });
 
-  test('without the choices of some kinds, their probes are not reached', () => {
+  test.each(seedsUpTo(SEEDS))('seed %i reaches no probe of the choices left out', (seed) => {
     const kept = Object.fromEntries(PROBES_OF.map(([kind]) => [kind, []]));
     const names = PROBES_OF.flatMap(([, probes]) => probes);
-    const left = reachedBy(SEEDS, { kept });
+    const left = new Set(new World({ kept, seed }).run().probes);
     expect(names.filter((name) => left.has(name))).toEqual([]);
   });
 
