@@ -66,7 +66,7 @@ export function ttlOf(text: string): number {
 export function termsOf({ grace, ttl }: LockOptions): { ttlMs: number; graceMs: number } {
   const ttlMs = ttlOf(ttl);
   if (grace === undefined) return { ttlMs, graceMs: defaultGraceMs(ttlMs) };
-  const graceMs = parseDuration('--grace', grace);
+  const graceMs = parseWait('--grace', grace);
   if (graceMs >= SHORTEST_GRACE_MS) return { ttlMs, graceMs };
   throw new UsageError(`--grace: a program needs at least ${SHORTEST_GRACE_MS}ms to be stopped`);
 }

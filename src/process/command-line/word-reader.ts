@@ -60,6 +60,11 @@ class WordReader {
       const asked = this.#wantsHelp ? '-h or --help asks for help' : '-V asks for the version';
       this.#refuse(`nothing was done, because ${asked}`, this.#dashAdvice());
     }
+    // In a script, these usually come from an unset variable.
+    const [first] = command.registeredArguments;
+    if (this.#runsProgram && first?.required === true && args[0] === '')
+      this.#refuse(`the ${first.name()} is empty: give it a value`);
+    if (program[0] === '') this.#refuse('the command is empty: name a program to run');
     if (program.length > 0 && has('--json')) {
       this.#refuse('--json has no effect with a COMMAND, which does the printing: leave it out');
     }
