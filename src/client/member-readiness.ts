@@ -29,14 +29,26 @@ export function unreadyMembers(
   return unready;
 }
 
-/** Lowers how many voters may fail by those that are not ready, since they cannot be relied on. */
+/** Such a member answers its peers, but cannot vote. */
+export function hasHungDisk(unready: Unready, id: number): boolean {
+  return unready.get(id)?.reasonCodes?.some(({ code }) => code === 'disk_hung') === true;
+}
+
+/**
+ * Lowers how many voters may fail by those that are not ready. One with a hung disk counts as failed,
+ * so the result can be negative. The others still vote, but cannot be relied on.
+ */
 export function reliableSpare(
   spare: number,
   { members }: Pick<ClusterStatus, 'members'>,
   unready: Unready,
 ): number {
   const count = members.filter(({ id, role }) => role === 'voter' && unready.has(id)).length;
-  return Math.min(spare, Math.max(0, spare - count));
+  return Math.min(spare - hungVoters({ members }, unready), Math.max(0, spare - count));
+}
+
+export function hungVoters({ members }: Pick<ClusterStatus, 'members'>, unready: Unready): number {
+  return members.filter(({ id, role }) => role === 'voter' && hasHungDisk(unready, id)).length;
 }
 
 /** The voters and quorums at one stage of a change, and how many voters can be relied on. */

@@ -4,7 +4,7 @@ import { type ReplicaId, ZERO_BALLOT } from '../paxos/ballot.ts';
 import { isFetchingSnapshot } from '../paxos/catch-up/fetches.ts';
 import { type Level, levelOf, NEWEST_LEVEL } from '../paxos/cluster-level.ts';
 import { type CoreState, leaderOf } from '../paxos/core-state.ts';
-import { memberOf, type Membership } from '../paxos/membership.ts';
+import { isPhase2Quorum, isVoter, memberOf, type Membership } from '../paxos/membership.ts';
 import type { QuorumReport } from '../transport/membership-request.ts';
 import type { Leader, ReplicaStatus, SnapshotTransfer } from './api.ts';
 import type { MemberStatus } from '../replica/peers/peers.ts';
@@ -92,7 +92,8 @@ function reasonsOf(
   if (replica.repair.divergence.isInDoubt(host.leader)) reasons.push(notice('in_doubt'));
   if (host.isClosed) reasons.push(notice('closing'));
   else if (replica.isStopped) reasons.push(notice('stopped'));
-  if (replica.health.diskSpeed.isHung) reasons.push(notice('disk_hung'));
+  const hungDisks = hungDisksOf(replica);
+  if (hungDisks !== undefined) reasons.push(hungDisks);
   if (host.leader === undefined) reasons.push(notice('no_leader'));
   if (isFetchingSnapshot(core) && core.role.name !== 'leader')
     reasons.push(notice('too_far_behind'));
@@ -102,12 +103,29 @@ function reasonsOf(
     reasons.push(
       notice('catching_up', { slot: appliedUpTo, goal: Math.max(announced.upTo, chosenUpTo) }),
     );
-  } else if (obstacle === 'unheard') {
+  } else if (obstacle === 'unheard' && hungDisks === undefined) {
+    // A hung disk has the same effect, but the network is not to blame then.
     reasons.push(notice('unheard'));
   }
   // Whoever replaces replicas in turn takes the next one away as soon as this one is ready.
   if (memberOf(core.membership, core.self)?.role === 'joining') reasons.push(notice('joining'));
   return reasons;
+}
+
+/**
+ * The hung disks that keep this replica from serving: its own, or so many of its peers' that no write
+ * gets a quorum. Those peers still answer heartbeats, so the leader stays.
+ */
+function hungDisksOf({ core, health: { diskSpeed }, peers }: Replica): Notice | undefined {
+  if (diskSpeed.isHung) return notice('disk_hung');
+  const { membership } = core;
+  const replicas = membership.members
+    .map(({ id }) => id)
+    .filter((id) => isVoter(membership, id) && diskSpeed.isHungAfter(peers.slowDiskMsOf(id) ?? 0));
+  if (replicas.length === 0) return undefined;
+  const { reachable } = reportOf(membership, peers.members(core));
+  const voting = new Set(reachable.filter((id) => !replicas.includes(id)));
+  return isPhase2Quorum(membership, voting) ? undefined : notice('quorum_disks_hung', { replicas });
 }
 
 /** Whether this replica lags the leader's last reported chosen slot by more than `openSlots`. */

@@ -62,6 +62,8 @@ export const CATALOGUE = {
   closing: 'shutting down',
   stopped: 'stopped after an error; see the log for details',
   disk_hung: 'the disk has not answered for several seconds',
+  quorum_disks_hung:
+    'too few voters can write: the disk has not answered for several seconds at replica {replicas}',
   no_leader: 'no leader is known',
   too_far_behind: 'too far behind for the logs of its peers; fetching a snapshot from one of them',
   catching_up: 'catching up from slot {slot} to {goal}',
@@ -250,6 +252,8 @@ export const CATALOGUE = {
     'replica {replica} may have lost votes: it cannot vote or lead until it has rejoined the cluster',
   successor_behind:
     'replica {replica} needs a snapshot: wait until it has caught up, or choose another replica',
+  successor_disk_hung:
+    'the disk of replica {replica} does not answer in time: check that disk, or choose another replica',
   election_impossible:
     'an election needs {needed} voters, and only {able} can take part, so the cluster would be left without a leader; bring back those that "synod health" names',
   transfer_timed_out: 'replica {replica} did not take over in time',

@@ -1,5 +1,5 @@
 /** Fetches and summarizes the cluster status that the replicas report. */
-import { reliableSpare, type Unready } from '../../client/member-readiness.ts';
+import { hungVoters, reliableSpare, type Unready } from '../../client/member-readiness.ts';
 import type { ClusterStatus, MemberReport } from '../../client/routes/cluster.ts';
 import { SynodError } from '../../client/client.ts';
 import { type Notice, textsOf } from '../../notices/notice.ts';
@@ -117,6 +117,8 @@ export function distinct(notices: readonly Notice[]): readonly Notice[] {
 export interface Voters {
   readonly all: number;
   readonly answering: number;
+  /** How many of those have a hung disk. */
+  readonly hung: number;
   /** How many more voters can fail. Negative when the cluster has lost its quorum. */
   readonly spare: number;
   /** Whether they are enough for writes, if not for an election. */
@@ -130,21 +132,24 @@ export function countVoters(view: ClusterStatus, unready: Unready = new Map()): 
   const majority = Math.floor(voters.length / 2) + 1;
   const { phase1 = majority, phase2 = majority } = view.quorums ?? {};
   const spare = reliableSpare(answering - Math.max(phase1, phase2), view, unready);
-  return { all: voters.length, answering, spare, canWrite: answering >= phase2 };
+  const hung = hungVoters(view, unready);
+  return { all: voters.length, answering, hung, spare, canWrite: answering - hung >= phase2 };
 }
 
 export function votersSentence(
-  { all, answering, canWrite, spare }: Voters,
+  { all, answering, canWrite, hung, spare }: Voters,
   view: ClusterStatus,
 ): string {
   // A starting replica has no member list yet, so report what it is waiting for.
   if (all === 0) return `Replica ${view.replica} does not serve: ${view.reasons.join('; ')}.`;
-  const count = `${answering} of ${all} ${all === 1 ? 'voter answers' : 'voters answer'}`;
+  const disks = hung === 1 ? ', but the disk of one hangs' : `, but the disks of ${hung} hang`;
+  const count = `${answering} of ${all} ${all === 1 ? 'voter answers' : 'voters answer'}${hung > 0 ? disks : ''}`;
   if (spare < 0) {
     const missing = spare === -1 ? 'one more voter' : `${-spare} more voters`;
     const state =
       canWrite && view.leader !== null ? 'serves, but can elect no new leader' : 'does not serve';
-    return `${count}: the cluster ${state} until ${missing} can be reached.`;
+    const back = hung === 0 ? 'can be reached' : `${spare === -1 ? 'is' : 'are'} back`;
+    return `${count}: the cluster ${state} until ${missing} ${back}.`;
   }
   if (view.leader === null) return `${count}: the cluster does not serve until it has a leader.`;
   if (all === 1) return `${count}: the cluster serves, without a copy of its data.`;

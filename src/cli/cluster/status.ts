@@ -1,6 +1,6 @@
 /** `synod status` and `synod metrics`. */
 import { type CatchUp, catchUpOf } from '../../client/catch-up.ts';
-import { unreadyMembers } from '../../client/member-readiness.ts';
+import { hasHungDisk, type Unready, unreadyMembers } from '../../client/member-readiness.ts';
 import type { ClusterStatus, Member } from '../../client/routes/cluster.ts';
 import { textsOf } from '../../notices/notice.ts';
 import type { Call } from '../command-tree.ts';
@@ -26,15 +26,15 @@ export async function status({ session }: Call<object>): Promise<void> {
   const { out } = session;
   const view = await viewCluster(session);
   if (session.isJson) return out.json(view);
-  out.table(
-    [...HEAD, ...optionalColumns(view).map(({ head }) => head)],
-    view.members.map((member) => rowOf(member, view)),
-  );
   const [reports, warnings] = await Promise.all([
     leadersReports(session, view),
     findWarnings(session, view),
   ]);
   const unready = unreadyMembers(view, reports);
+  out.table(
+    [...HEAD, ...optionalColumns(view).map(({ head }) => head)],
+    view.members.map((member) => rowOf(member, view, unready)),
+  );
   out.note(votersSentence(countVoters(view, unready), view));
   if (view.leader === null) out.note('No replica leads at the moment.');
   for (const member of view.members) {
@@ -82,8 +82,9 @@ export async function metrics({ session }: Call<object>): Promise<void> {
   await session.out.bytes(await session.read(({ maintenance }, call) => maintenance.metrics(call)));
 }
 
-function rowOf(member: Member, view: ClusterStatus): readonly string[] {
-  const { appliedUpTo, clientUrl, disk, id, reachable, lag } = member;
+function rowOf(member: Member, view: ClusterStatus, unready: Unready): readonly string[] {
+  const { appliedUpTo, clientUrl, id, reachable, lag } = member;
+  const disk = hasHungDisk(unready, id) ? 'hung' : member.disk;
   const last = [clientUrl, ...optionalColumns(view).map(({ cell }) => cell(member))];
   if (!reachable) return [String(id), '-', '', '', '', ...last, 'does not answer'];
   return [String(id), roleOf(member, view), String(appliedUpTo), String(lag), disk, ...last];

@@ -57,7 +57,12 @@ export class DiskSpeed {
   }
 
   get isHung(): boolean {
-    return this.#busyMs > HUNG_AFTER * this.#timeoutMs;
+    return this.isHungAfter(this.#busyMs);
+  }
+
+  /** Whether a disk, this one or a peer's, counts as hung if an operation takes so long. */
+  isHungAfter(tookMs: number): boolean {
+    return tookMs > HUNG_AFTER * this.#timeoutMs;
   }
 
   /** Whether a peer's disk with this latency is stalled, and not just as slow as this one. */

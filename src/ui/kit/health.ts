@@ -1,5 +1,5 @@
 /** Computes whether the cluster is available, and how many more failures it can tolerate. */
-import { reliableSpare, type Unready } from '../../client/member-readiness.ts';
+import { hungVoters, reliableSpare, type Unready } from '../../client/member-readiness.ts';
 import type { ClusterStatus, Quorums } from '../../client/routes/cluster.ts';
 
 export interface Health {
@@ -34,7 +34,7 @@ export function healthOf(
   const { phase1, phase2 } = quorums ?? { phase1: majority, phase2: majority };
   const unready = leader === null ? [] : [...reasons.keys()].filter((id) => !mute.includes(id));
   const isWhole = silent.length === 0 && mute.length === 0 && unready.length === 0;
-  const isServing = leader !== null && voting >= phase2;
+  const isServing = leader !== null && voting - hungVoters({ members }, reasons) >= phase2;
   return {
     members: members.length,
     answering: members.length - silent.length,

@@ -53,6 +53,7 @@ export const CHINESE: Readonly<Record<NoticeCode, string>> = {
   closing: '正在关闭',
   stopped: '因错误而停止，详情见运行日志',
   disk_hung: '磁盘已连续数秒无响应',
+  quorum_disks_hung: '副本 {replicas} 的磁盘已连续数秒无响应，能够写入的投票成员不足',
   no_leader: '尚未发现领导者',
   too_far_behind: '落后过多，无法通过日志追赶，正在从其他副本获取快照',
   catching_up: '正在从槽位 {slot} 追赶到 {goal}',
@@ -221,6 +222,7 @@ export const CHINESE: Readonly<Record<NoticeCode, string>> = {
   not_joined: '当前副本尚未加入集群',
   not_a_voter: '副本 {replica} 不是投票成员，不能担任领导者',
   successor_suspect: '副本 {replica} 的投票记录可能丢失，重新加入集群前不能投票或担任领导者',
+  successor_disk_hung: '副本 {replica} 的磁盘未能及时响应。请检查该磁盘，或选择其他副本',
   successor_behind: '副本 {replica} 需要获取快照。请等待它追平进度，或选择其他副本',
   election_impossible:
     '选举需要 {needed} 个投票成员，但只有 {able} 个能够参与，切换后集群将没有领导者。请先恢复“synod health”列出的副本',

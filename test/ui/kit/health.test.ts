@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { Traffic } from '../../../src/monitoring/metrics/traffic.ts';
 import { NO_SOURCES } from '../../../src/monitoring/reports/cluster-reports.ts';
 import { unreadyMembers } from '../../../src/client/member-readiness.ts';
+import { notice, reasonFields } from '../../../src/notices/notice.ts';
 import { healthOf } from '../../../src/ui/kit/health.ts';
 import { memberWith, statusWith } from './status.ts';
 
@@ -65,4 +66,9 @@ test('a voter that is heard but does not answer is not relied on', () => {
   expect([healthOf(status, null, new Map()).spare, healthOf(status, null, unready).spare]).toEqual([
     1, 0,
   ]);
+});
+
+test('with two of three disks hung nothing can be written, although every replica answers', () => {
+  const unready = new Map([2, 3].map((id) => [id, reasonFields([notice('disk_hung')])]));
+  expect(healthOf(statusWith(), null, unready)).toMatchObject({ spare: -1, state: 'bad' });
 });
