@@ -76,6 +76,8 @@ export interface ReplicaStatus {
   readonly floor: Slot;
   readonly transfers: readonly SnapshotTransfer[];
   readonly members: readonly MemberStatus[];
+  /** The members whose disks keep them from voting. */
+  readonly stalled?: readonly ReplicaId[];
 }
 
 export interface Leader {

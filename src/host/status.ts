@@ -66,6 +66,7 @@ export function runningStatus(
     floor: core.acceptor.floor,
     transfers: host.transfers,
     members: peers.members(core),
+    stalled: replica.health.electionCheck.stalled,
   };
 }
 

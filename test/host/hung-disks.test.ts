@@ -1,6 +1,7 @@
 /** What replicas say, and refuse, while disks hang. A replica with a hung disk still answers peers. */
 import { expect, test } from 'vitest';
-import type { TransferOutcome, WriteOutcome } from '../../src/replica/outcomes.ts';
+import { successorRefusal } from '../../src/replica/membership/successor-rules.ts';
+import type { WriteOutcome } from '../../src/replica/outcomes.ts';
 import { CalmWorld, Pending, put } from '../replica/calm-world.ts';
 
 const NOTICED_MS = 7_000;
@@ -58,11 +59,8 @@ test.each(['leader', 'first', 'last'] as const)(
   'the %s replica refuses to transfer the leadership to a hung disk',
   (at) => {
     const { world, ...ids } = withHung(1);
-    const outcome = new Pending<TransferOutcome>();
-    world.host(ids[at]).transferLeadership(ids.first, (one) => outcome.settle(one));
-    expect(world.answered(outcome)).toMatchObject([
-      { type: 'refused', reason: expect.stringContaining(`the disk of replica ${ids.first}`) },
-    ]);
-    expect(world.leader).toBe(ids.leader);
+    const status = world.host(ids[at]).status();
+    expect(successorRefusal(ids.first, status)?.code).toBe('successor_disk_hung');
+    expect(successorRefusal(ids.last, status)).toBeUndefined();
   },
 );

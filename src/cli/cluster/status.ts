@@ -46,7 +46,8 @@ export async function status({ session }: Call<object>): Promise<void> {
       );
     }
     const catchUp = catchUpOf(member, view.members, reports);
-    if (catchUp !== undefined) out.note(catchUpSentence(member.id, catchUp));
+    if (catchUp !== undefined && !hasHungDisk(unready, member.id))
+      out.note(catchUpSentence(member.id, catchUp));
     else if (unready.has(member.id))
       out.note(`Replica ${member.id} is not ready: ${unready.get(member.id)?.reasons.join('; ')}.`);
   }

@@ -3,6 +3,7 @@ import { naming, type Right } from '../../api/access/rights.ts';
 import { mayReadRange, mayWriteCluster } from '../../kv/access/rules.ts';
 import type { KeyRange } from '../../kv/key-range.ts';
 import type { HttpExchange } from '../exchange.ts';
+import { prefersLeader } from '../request/prefer-header.ts';
 import { notDone } from '../response/outcome.ts';
 import { lacksRight, uncheckedToken } from './refusals.ts';
 
@@ -33,7 +34,11 @@ export function whileAllowed(exchange: HttpExchange, change: () => void): void {
   const { caller, context } = exchange;
   if (caller.rules === undefined) return change();
   context.replica.read(
-    { consistency: 'linearizable', deadlineMs: context.limits.requestMs },
+    {
+      consistency: 'linearizable',
+      deadlineMs: context.limits.requestMs,
+      requiresLeader: prefersLeader(exchange),
+    },
     (grant) => {
       if (grant.type === 'refused') exchange.refuse(notDone(grant.reason));
       else if (caller.has(mayWriteCluster)) change();

@@ -33,7 +33,7 @@ const NOT_DONE: Readonly<Record<NotDoneReason, readonly [ProblemCode, string]>> 
   ],
   notReady: [
     'not_ready',
-    'this replica is starting or catching up: use another replica, or see /readyz?verbose',
+    'this replica is starting, catching up or waiting for its disk: use another replica, or see /readyz?verbose',
   ],
   closing: ['closing', 'this replica is shutting down: use another replica'],
   diskFull: [

@@ -65,8 +65,6 @@ export class LeadershipTransfer {
       this.#endOne(transfer, { type: 'notApplied', reason: 'noLeader' });
     } else if (obstacle !== undefined) {
       this.#endOne(transfer, refusal(obstacle));
-    } else if (this.#electionCheck.stalled.includes(to)) {
-      this.#endOne(transfer, refusal(notice('successor_disk_hung', { replica: to })));
     } else if (leader === self) {
       const handOver = (): void => this.#loop.input({ type: 'transfer', to });
       if (transfer.isLeaving === true) handOver();

@@ -59,6 +59,7 @@ export function electionRefusal(report: QuorumReport): Notice | undefined {
 interface KnownCluster {
   readonly leader?: ReplicaId;
   readonly members: readonly MemberStatus[];
+  readonly stalled?: readonly ReplicaId[];
 }
 
 /**
@@ -67,7 +68,7 @@ interface KnownCluster {
  */
 export function successorRefusal(
   to: ReplicaId,
-  { leader, members }: KnownCluster,
+  { leader, members, stalled = [] }: KnownCluster,
 ): Notice | undefined {
   if (members.length === 0) return notice('not_joined');
   const successor = members.find(({ id }) => id === to);
@@ -77,6 +78,7 @@ export function successorRefusal(
     return notice('successor_suspect', { replica: to });
   }
   if (role !== 'voter') return notice('not_a_voter', { replica: to });
+  if (to !== leader && stalled.includes(to)) return notice('successor_disk_hung', { replica: to });
   // Until a peer first reports its status, its version is unknown and its log appears empty.
   const hasReported = reachable && version !== '';
   const floor = members.find(({ id }) => id === leader)?.floor ?? 0;

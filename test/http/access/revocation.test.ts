@@ -240,6 +240,18 @@ test.each([
   expect([replica.transfers, replica.membershipRequests]).toEqual([[], []]);
 });
 
+test('the check of the token for a change of the cluster fails early if the client asks', async () => {
+  const { replica } = http;
+  await turnOn(replica);
+  const headers = {
+    ...bearer('mine'),
+    'Content-Type': 'application/json',
+    Prefer: 'require-leader',
+  };
+  await call(http.port, 'POST', '/v1/cluster/leader', { headers, body: '{"to":2}' });
+  expect(replica.readOptions.at(-1)).toMatchObject({ requiresLeader: true });
+});
+
 test('a transaction of gets tells nothing to a token that is revoked while it waits', async () => {
   const { replica } = http;
   await turnOn(replica);
