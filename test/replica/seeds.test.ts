@@ -1,8 +1,9 @@
 /** A few simulated clusters, under all faults. The suites `unit` and `search` run other seeds. */
 import { expect, test } from 'vitest';
-import { lacksOf, resultOf } from '../harness/simulator/tests/worlds.ts';
+import { cachedWorlds, lacksOf } from '../harness/simulator/tests/worlds.ts';
 
 const SEEDS = Array.from({ length: 10 }, (_, at) => 341 + at);
+const resultOf = cachedWorlds();
 
 test.each(SEEDS)('seed %i keeps every invariant', (seed) => {
   expect(() => resultOf(seed)).not.toThrow();

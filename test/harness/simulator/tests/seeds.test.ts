@@ -6,7 +6,7 @@
 import { describe, expect, test } from 'vitest';
 import { PROBES, type ProbeName } from '../probes/probes.ts';
 import { PROBES_OF } from './probes/probes-by-kind.ts';
-import { lacksOf, resultOf, runWorld, seedsUpTo } from './worlds.ts';
+import { cachedWorlds, lacksOf, runWorld, seedsUpTo } from './worlds.ts';
 
 /** Enough for most of the probes. */
 const SEEDS = 40;
@@ -34,6 +34,8 @@ const COMMON: readonly ProbeName[] = [
   'faultLoss',
   'faultCrash',
 ];
+
+const resultOf = cachedWorlds();
 
 function reachedBy(worlds: number): Set<ProbeName> {
   return new Set(seedsUpTo(worlds).flatMap((seed) => resultOf(seed).probes));

@@ -23,13 +23,14 @@ export function runWorld(seed: number): WorldResult {
   }
 }
 
-const results = new Map<number, WorldResult>();
-
-/** The result of a seed, which is run only once for all tests. */
-export function resultOf(seed: number): WorldResult {
-  const known = results.get(seed) ?? runWorld(seed);
-  results.set(seed, known);
-  return known;
+/** Returns a `runWorld` that runs each seed only once, for all tests of one file. */
+export function cachedWorlds(): (seed: number) => WorldResult {
+  const results = new Map<number, WorldResult>();
+  return (seed) => {
+    const known = results.get(seed) ?? runWorld(seed);
+    results.set(seed, known);
+    return known;
+  };
 }
 
 /** Describes what these worlds did too little of. */
