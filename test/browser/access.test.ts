@@ -641,7 +641,7 @@ describe.skipIf(!hasBrowser)('with access control, the web UI', () => {
     await tab.keyboard.type('typed');
     await tabTo('textbox', 'Value');
     await tab.keyboard.type('by hand');
-    await use('button', 'Save', 'was saved');
+    await use('button', 'Save', 'was saved in revision');
     await open('typed');
     await view.sees('by hand');
     await use('button', 'Edit');

@@ -59,7 +59,7 @@ describe.skipIf(!hasBrowser)('a field takes what is printed, and refuses “1,5�
     await view.sees(COMMA);
     await view.fill('Time to live', '12 天');
     await view.press('Save');
-    await view.sees('was saved');
+    await view.sees('was saved in revision');
     expect(((await store.get('timed'))?.ttlMs ?? 0) / 86_400_000).toBeCloseTo(12);
     await view.go('locks');
     await view.press('New lease');

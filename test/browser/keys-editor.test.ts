@@ -31,7 +31,7 @@ describe.skipIf(!hasBrowser)('the editor', () => {
     await Promise.all([view.tab.waitForEvent('requestfailed'), view.press('Edit')]);
     await view.tab.locator('textarea').fill('two');
     await view.press('Save');
-    await view.sees('was saved');
+    await view.sees('was saved in revision');
     expect((await store.get('plain'))?.text).toBe('two');
   });
 
@@ -45,7 +45,7 @@ describe.skipIf(!hasBrowser)('the editor', () => {
       await view.fill('Time to live', '1h');
       await submitUnconfirmed(view);
       await view.tab.keyboard.press(press);
-      await view.sees('was saved');
+      await view.sees('was saved in revision');
       expect(await view.tab.getByText('Your draft').count()).toBe(0);
       expect(await store.get(key)).toMatchObject({ text: 'two', version: 2 });
     },
@@ -72,7 +72,7 @@ describe.skipIf(!hasBrowser)('the editor', () => {
     const view = await edit(key);
     await view.fill('Value', 'two');
     await view.press('Save');
-    await view.sees('was saved');
+    await view.sees('was saved in revision');
     expect((await store.get(key))?.text).toBe('two');
   });
 
@@ -93,7 +93,7 @@ describe.skipIf(!hasBrowser)('the editor', () => {
     await view.tab.getByRole('checkbox', { name: 'Save it as text' }).check();
     expect((await store.get('broken'))?.version).toBe(1);
     await view.press('Save');
-    await view.sees('was saved');
+    await view.sees('was saved in revision');
     expect(await store.get('broken')).toMatchObject({
       text,
       contentType: 'text/plain; charset=utf-8',
@@ -106,7 +106,7 @@ describe.skipIf(!hasBrowser)('the editor', () => {
     const first = await edit('flag');
     await first.fill('Value', 'false');
     await first.press('Save');
-    await first.sees('was saved');
+    await first.sees('was saved in revision');
     expect(await store.get('flag')).toMatchObject({ text: 'false', contentType: BOOLEAN_TYPE });
     const view = await edit('flag');
     await view.fill('Value', 'maybe');
@@ -114,7 +114,7 @@ describe.skipIf(!hasBrowser)('the editor', () => {
     await view.sees('Nothing was saved');
     await view.tab.getByRole('checkbox', { name: 'Save it as text' }).check();
     await view.press('Save');
-    await view.sees('was saved');
+    await view.sees('was saved in revision');
     expect((await store.get('flag'))?.contentType).toBe('text/plain; charset=utf-8');
   });
 
@@ -125,7 +125,7 @@ describe.skipIf(!hasBrowser)('the editor', () => {
     await view.fill('Value', '{"a":1}');
     await view.tab.getByRole('button', { name: 'Cancel' }).focus();
     await view.tab.keyboard.press('Control+Enter');
-    await view.sees('was saved');
+    await view.sees('was saved in revision');
     expect(await store.get('shortcut')).toMatchObject({ text: '{"a":1}', version: 2 });
   });
 
@@ -135,7 +135,7 @@ describe.skipIf(!hasBrowser)('the editor', () => {
     await view.fill('Key', 'typed');
     await view.fill('Value', '{"a":1}');
     await view.press('Save');
-    await view.sees('was saved');
+    await view.sees('was saved in revision');
     expect((await storeOf(page()).get('typed'))?.contentType).toBe('application/json');
     await view.press('New key');
     await view.fill('Key', 'from-file');
@@ -158,7 +158,7 @@ describe.skipIf(!hasBrowser)('the editor', () => {
     await view.sees('valid JSON · CRLF · BOM');
     await view.press('Format JSON');
     await view.press('Save');
-    await view.sees('was saved');
+    await view.sees('was saved in revision');
     expect((await store.get('exact'))?.text).toBe(
       '\ufeff{\r\n  "2": 12345678901234567890,\r\n  "1": "\\u00e9",\r\n  "1": 1.0\r\n}\r\n',
     );
@@ -188,7 +188,7 @@ describe.skipIf(!hasBrowser)('the editor', () => {
     await view.press('Save');
     await view.sees('a value that you have not seen');
     await view.press('Overwrite with your value');
-    await view.sees('was saved');
+    await view.sees('was saved in revision');
     expect((await store.get('draft'))?.text).toBe('not old');
     expect(await tab.getByText('Your draft').count()).toBe(0);
   });
@@ -241,7 +241,7 @@ describe.skipIf(!hasBrowser)('the history', () => {
     await view.sees('Nothing was saved');
     expect((await store.get('back'))?.text).toBe('third');
     await view.press('Overwrite with your value');
-    await view.sees('was saved');
+    await view.sees('was saved in revision');
     expect(await store.get('back')).toMatchObject({
       text: 'first\r\nmixed\n',
       contentType: 'text/csv',
@@ -267,7 +267,7 @@ describe.skipIf(!hasBrowser)('the history', () => {
     await view.tab.locator('summary').click();
     await view.press('Restore this version');
     await view.press('Restore');
-    await view.sees('was saved');
+    await view.sees('was saved in revision');
     expect((await store.get('gone'))?.text).toBe('missed');
   });
 
@@ -285,7 +285,7 @@ describe.skipIf(!hasBrowser)('the history', () => {
       const view = await history(key, options);
       await view.press('Restore this version');
       await view.press('Restore');
-      await view.sees('was saved');
+      await view.sees('was saved in revision');
       return store.get(key);
     };
     expect((await restored('leased', { lease: lease.id }))?.lease).toBe(lease.id);

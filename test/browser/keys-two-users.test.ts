@@ -79,7 +79,7 @@ async function saveLate(key: string, buffer: Buffer): Promise<number | undefined
   await view.sees('The time at which the key expires stays the same.');
   const leftMs = (await admin().get(key))?.ttlMs;
   await view.press('Save');
-  await view.sees('was saved');
+  await view.sees('was saved in revision');
   expect((await admin().get(key))?.bytes.length).toBe(buffer.length);
   return leftMs;
 }
@@ -108,7 +108,7 @@ describe.skipIf(!hasBrowser)('an edit', () => {
     await view.sees(/Time to live: .* left \(stays as it is\)/);
     await view.shoot('conflict-with-ttl');
     await view.press('Overwrite with your value');
-    await view.sees('was saved');
+    await view.sees('was saved in revision');
     expect(await store.get('both/a')).toMatchObject({
       text: 'mine',
       contentType: 'text/csv',
@@ -122,7 +122,7 @@ describe.skipIf(!hasBrowser)('an edit', () => {
     await own.press('Save');
     await own.sees(`until lease ${lease.id} ends (stays as it is)`);
     await own.press('Overwrite with your value');
-    await own.sees('was saved');
+    await own.sees('was saved in revision');
     expect(await store.get('both/a')).toMatchObject({ text: 'again', lease: lease.id });
   });
 
@@ -136,7 +136,7 @@ describe.skipIf(!hasBrowser)('an edit', () => {
     await view.press('Save');
     await view.sees(/left → does not expire/);
     await view.press('Overwrite with your value');
-    await view.sees('was saved');
+    await view.sees('was saved in revision');
     const item = await store.get('both/b');
     expect([item?.text, item?.ttlMs]).toEqual(['theirs', undefined]);
   });
@@ -151,7 +151,7 @@ describe.skipIf(!hasBrowser)('an edit', () => {
     await view.press('Save');
     await view.sees('the key was deleted meanwhile');
     await view.press('Save');
-    await view.sees('was saved');
+    await view.sees('was saved in revision');
     expect((await store.get('both/c'))?.ttlMs).toBeGreaterThan(HOUR_MS / 2);
   });
 
@@ -202,7 +202,7 @@ describe.skipIf(!hasBrowser)('the next person in a tab', () => {
     await view.press('New key');
     await view.fill('Key', `hr/classified-${how}`);
     await view.press('Save');
-    await view.sees('was saved');
+    await view.sees('was saved in revision');
     await view.fill('Search names', 'classified');
     await view.press(`Token: hr-${how}`);
     await view.sees('This tab has unsaved work.');
@@ -225,7 +225,7 @@ describe.skipIf(!hasBrowser)('the next person in a tab', () => {
     await enter(view, ADMIN);
     await edit(view, 'next');
     await view.press('Save');
-    await view.sees('was saved');
+    await view.sees('was saved in revision');
     expect(await admin().get('hr/waiting')).toMatchObject({ text: 'next', version: 2 });
   });
 
@@ -234,7 +234,7 @@ describe.skipIf(!hasBrowser)('the next person in a tab', () => {
     const { token } = await admin().auth.tokenRenew('stayer');
     await view.press('Save');
     await enter(view, token);
-    await view.sees('was saved');
+    await view.sees('was saved in revision');
     expect((await admin().get('hr/renewed'))?.text).toBe('classified draft');
   });
 });
@@ -286,7 +286,7 @@ describe.skipIf(!hasBrowser)('a colleague reads in the history why', () => {
     await view.press('New key');
     await view.fill('Key', 'why/a');
     await view.fill('Time to live', '1h');
-    await explain('for the launch', 'Save', 'was saved');
+    await explain('for the launch', 'Save', 'was saved in revision');
     await view.press('Delete the folder');
     await explain('活动结束', 'Delete 1 key', 'Deleted 1 key');
     await view.press('Undo');
@@ -294,11 +294,11 @@ describe.skipIf(!hasBrowser)('a colleague reads in the history why', () => {
     expect(await view.tab.getByText('Deleted 1 key').count()).toBe(0);
     await view.go('keys?key=why/a');
     await edit(view, 'second');
-    await explain('new price', 'Save', 'was saved');
+    await explain('new price', 'Save', 'was saved in revision');
     await view.tab.locator('summary', { hasText: 'second' }).waitFor();
     await view.tab.locator('summary').last().click();
     await view.press('Restore this version');
-    await explain('wrong price', 'Restore', 'was saved');
+    await explain('wrong price', 'Restore', 'was saved in revision');
     await view.tab.locator('.keys-history li', { hasText: 'wrong price' }).waitFor();
     await view.press('Delete');
     await view.fill(NOTE, 'x'.repeat(MAX_NOTE_BYTES + 1));
@@ -340,6 +340,9 @@ describe.skipIf(!hasBrowser)('a colleague reads in the history why', () => {
     await view.press('Release stuck');
     await view.sees('was released');
     await view.go(`locks?lease=${id}`);
+    // The list of all leases stays until this one has been read.
+    await view.sees('All leases');
+    await view.tab.locator('tbody tr').nth(1).waitFor({ state: 'detached' });
     await view.press('End');
     await view.fill(NOTE, 'the host is gone');
     await view.press(`End lease ${id}`);
@@ -361,7 +364,7 @@ describe.skipIf(!hasBrowser)('a likely slip is pointed out', () => {
     await view.sees('the name begins or ends with a space');
     expect((await admin().kv.count({ prefix: 'slip/' })).count).toBe(0);
     await view.press('Save under this name anyway');
-    await view.sees('was saved');
+    await view.sees('was saved in revision');
     expect(await admin().get('slip/a ')).toBeDefined();
   });
 

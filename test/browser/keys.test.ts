@@ -93,7 +93,7 @@ describe.skipIf(!hasBrowser)('keys', () => {
       await view.tab.locator('dialog .cm-content').press('Control+End');
       await view.tab.keyboard.type('b\n');
       await view.press('Save');
-      await view.sees('was saved');
+      await view.sees('was saved in revision');
     }
     const items = [];
     for await (const item of store.list('kept/')) items.push(item);
@@ -135,7 +135,7 @@ describe.skipIf(!hasBrowser)('keys', () => {
     expect(await view.tab.getByRole('radio', { name: 'Hexadecimal' }).isChecked()).toBe(true);
     await view.fill('Value', '00 ff 80');
     await view.press('Save');
-    await view.sees('was saved');
+    await view.sees('was saved in revision');
     expect((await store.get(key))?.bytes).toEqual(Uint8Array.of(0, 0xff, 0x80));
   });
 
