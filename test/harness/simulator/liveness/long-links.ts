@@ -2,9 +2,10 @@
  * L2 for reads over links that are slow but healthy. Confirmations arrive after they were asked for
  * again, and must still count. test/replica/reads/slow-links.test.ts compares single reads and writes.
  */
+import { isNoopChosen } from '../../../../src/paxos/core-state.ts';
 import { check } from '../ghost/invariant.ts';
 import type { Plan } from '../plan/plan.ts';
-import { idsOf, isLeading, isReady } from '../replica/replica-status.ts';
+import { idsOf, isLeading, isReady, reasonsOf } from '../replica/replica-status.ts';
 import type { LivenessBounds } from './bounds.ts';
 import type { HealedWorld } from './healed-world.ts';
 import { repairHiddenDamage } from './hidden-damage.ts';
@@ -31,6 +32,7 @@ export function checkReadsOverLongLinks(world: HealedWorld, bounds: LivenessBoun
   if (!random.chance(FAR) || possible.length === 0 || !world.choices.makes('farLinks'))
     return false;
   repairHiddenDamage(world, bounds);
+  finishFailover(world, bounds);
   const oneWayMs = random.pick(possible);
   record('fault', `each link takes ${Math.round(oneWayMs)} ms from now on`);
   network.lengthen(idsOf(replicas), oneWayMs);
@@ -52,6 +54,19 @@ export function checkReadsOverLongLinks(world: HealedWorld, bounds: LivenessBoun
   const problem = [...refused, ...[...waiting].map((id) => `${id}: no answer`)].join(', ');
   check(problem === '', 'L2: reads take a few round trips, even over very slow links', problem);
   return true;
+}
+
+/**
+ * A new leader serves reads only once its `NOOP` is delivered, which waits for a holder of a read
+ * lease that missed it in a restart. That time belongs to the failover, and has its own bound.
+ */
+function finishFailover(world: HealedWorld, bounds: LivenessBounds): void {
+  const { ghost, replicas, runWhile, time } = world;
+  const isOver = (): boolean =>
+    replicas.some(({ host }) => host?.replica !== undefined && isNoopChosen(host.replica.core));
+  const untilMs = time.nowMs() + bounds.recoveryMs(ghost.chosen.size);
+  runWhile(() => !isOver() && time.nowMs() < untilMs);
+  check(isOver(), 'L1: a new leader delivers its first slot', reasonsOf(replicas));
 }
 
 /** A replica that finds damage in its state only now stops serving and fetches a new state. */
