@@ -1,5 +1,5 @@
 /** Requirements for every database. */
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Database, DatabaseWrite } from '../../src/storage/database/database.ts';
 import { clear, scan, write } from './calls.ts';
 import type { Disk } from './disks.ts';
@@ -24,6 +24,9 @@ export function testDatabase(makeDisk: () => Disk): void {
         database,
         shuffled.map((key) => ({ key: bytes(key), value: bytes(`v${key}`) })),
       );
+      // A scan also ends when its time is up, as it may be on a busy machine.
+      const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now());
+      onTestFinished(() => clock.mockRestore());
       const all = { gte: bytes('k'), lt: bytes('l'), limit: 100 };
       const { entries, more } = await scan(database, all);
       expect(entries.map(([key]) => textOf(key))).toEqual(order);
