@@ -5,27 +5,45 @@ import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { freeBasePort } from './launcher.ts';
-import { SynodCommand } from './synod-command.ts';
+import { type Running, SynodCommand } from './synod-command.ts';
 
 const LIMIT_MS = 30_000;
 
-test('a cluster in an empty folder, a fault, a backup, and a new cluster from it', async () => {
+/** Runs `synod dev` in an empty folder, and writes one key. */
+async function startDev() {
   const folder = mkdtempSync(path.join(tmpdir(), 'synod-dev-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
   const port = await freeBasePort();
   const endpoints = [0, 10, 20].map((apart) => `http://127.0.0.1:${port + apart}`);
   const synod = new SynodCommand(endpoints);
-  const run = (...args: readonly string[]) => synod.run(args, { cwd: folder });
-
-  const dev = synod.start(['dev', '--port', String(port)], { cwd: folder });
+  const start = (...args: readonly string[]) => synod.start(args, { cwd: folder });
+  const run = (...args: readonly string[]) => start(...args).ended;
+  const dev = start('dev', '--port', String(port));
   await dev.printed('Ready.');
+  expect(await run('put', 'greeting', 'hello 世界')).toMatchObject({ status: 0 });
+  return { dev, endpoints, folder, port, run, start };
+}
+
+async function stop(running: Running): Promise<void> {
+  running.signal('SIGTERM');
+  expect(await running.ended).toMatchObject({ status: 0 });
+}
+
+/** Leaves `today.backup` in the folder, and no cluster running. */
+async function backUpDev() {
+  const place = await startDev();
+  expect(await place.run('lock', 'job', '--', 'true')).toMatchObject({ status: 0 });
+  expect(await place.run('backup', 'today.backup')).toMatchObject({ status: 0 });
+  await stop(place.dev);
+  return place;
+}
+
+test('a cluster in an empty folder outlasts a fault, and a demo runs after it', async () => {
+  const { dev, endpoints, folder, run } = await startDev();
   await dev.printed('/ui/');
   await dev.printed(`export SYNOD_ENDPOINTS=${endpoints.join(',')}`);
   await dev.printed('synod put greeting hello');
   expect(existsSync(path.join(folder, 'data', 'replica-1'))).toBe(true);
-  expect(await run('put', 'greeting', 'hello 世界')).toMatchObject({ status: 0 });
-  expect(await run('lock', 'job', '--', 'true')).toMatchObject({ status: 0 });
-  expect(await run('backup', 'today.backup')).toMatchObject({ status: 0 });
 
   expect(await run('fault', 'kill', '1')).toMatchObject({
     status: 0,
@@ -40,10 +58,17 @@ test('a cluster in an empty folder, a fault, a backup, and a new cluster from it
     status: 0,
     stdout: expect.stringContaining('No acknowledged write was lost.'),
   });
-  expect(await run('learn', 'old-leader')).toMatchObject({ status: 0 });
-  dev.signal('SIGTERM');
-  expect(await dev.ended).toMatchObject({ status: 0 });
+  await stop(dev);
+});
 
+test('a demo that is a shell script runs on that cluster', async () => {
+  const { dev, run } = await startDev();
+  expect(await run('learn', 'old-leader')).toMatchObject({ status: 0 });
+  await stop(dev);
+});
+
+test('its backup is restored for a single replica', async () => {
+  const { endpoints, folder, port, run, start } = await backUpDev();
   const [clientUrl = ''] = endpoints;
   const config = {
     replicaId: 1,
@@ -56,20 +81,21 @@ test('a cluster in an empty folder, a fault, a backup, and a new cluster from it
     status: 0,
     stdout: expect.stringContaining('restored'),
   });
-  const alone = synod.start(['serve', '--config', 'new-1.json'], { cwd: folder });
+  const alone = start('serve', '--config', 'new-1.json');
   const isServing = async () => (await run('get', 'greeting')).status === 0 || undefined;
   await waitFor(isServing, { what: 'restored replica', limitMs: LIMIT_MS });
   expect(await run('get', 'greeting')).toMatchObject({ stdout: 'hello 世界' });
-  alone.signal('SIGTERM');
-  expect(await alone.ended).toMatchObject({ status: 0 });
+  await stop(alone);
+});
 
+test('a new cluster starts from its backup', async () => {
+  const { port, run, start } = await backUpDev();
   const options = ['--data', 'restored', '--port', String(port)];
-  const restored = synod.start(['dev', ...options, '--restore', 'today.backup'], { cwd: folder });
+  const restored = start('dev', ...options, '--restore', 'today.backup');
   await restored.printed('Ready.');
   expect(await run('get', 'greeting')).toMatchObject({ stdout: 'hello 世界' });
   expect((await run('status')).stderr).toContain('3 of 3 voters answer');
-  restored.signal('SIGTERM');
-  await restored.ended;
+  await stop(restored);
 });
 
 test('the programs for servers take the options of their npm scripts', async () => {
