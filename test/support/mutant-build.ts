@@ -1,12 +1,26 @@
 /** A copy of the build in which one piece of text is replaced: a replica with a planted bug. */
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join, resolve } from 'node:path';
 import { onTestFinished } from 'vitest';
 import type { Mutation } from './mutant.ts';
 
-/** Returns the path of `main.js` in the copy. */
+/**
+ * Plants the bug in the server's bundle, so the mutant starts as fast as a real replica. Returns the
+ * path of `main.js` in the copy.
+ */
 export function buildMutant(bug: Mutation): string {
-  return join(copyBuild([bug], ['src']), 'src', 'main.js');
+  const dist = copyBuild([], ['src', 'bundle']);
+  const chunks = readdirSync(join(dist, 'bundle')).filter((name) => name.endsWith('.js'));
+  plant(bug, ...chunks.map((name) => join(dist, 'bundle', name)));
+  return join(dist, 'src', 'main.js');
 }
 
 /** Copies these folders of `dist`. The copy lies in the project, so that it finds its packages. */
@@ -20,13 +34,17 @@ export function copyBuild(bugs: readonly Mutation[], folders: readonly string[])
     cpSync(resolve('dist', folder), join(dist, folder), { recursive: true });
   }
   cpSync('package.json', join(directory, 'package.json'));
-  for (const { file, find, replace } of bugs) {
-    const path = join(dist, 'src', file.replace(/\.ts$/, '.js'));
-    const parts = readFileSync(path, 'utf8').split(find);
-    if (parts.length !== 2) {
-      throw new Error(`${file} has ${parts.length - 1} occurrences of ${find}, not one`);
-    }
-    writeFileSync(path, parts.join(replace));
-  }
+  for (const bug of bugs) plant(bug, join(dist, 'src', bug.file.replace(/\.ts$/, '.js')));
   return dist;
+}
+
+/** The text must occur once in all these files together. */
+function plant({ file, find, replace }: Mutation, ...paths: readonly string[]): void {
+  let count = 0;
+  for (const path of paths) {
+    const parts = readFileSync(path, 'utf8').split(find);
+    count += parts.length - 1;
+    if (parts.length > 1) writeFileSync(path, parts.join(replace));
+  }
+  if (count !== 1) throw new Error(`${file} has ${count} occurrences of ${find}, not one`);
 }
