@@ -56,7 +56,10 @@ export interface Origin {
 /** The subject of an audit entry: a write, or the names of keys, locks, leases or members. */
 export type Subject = Operation | readonly string[];
 
-type AuditedResult = Pick<AuditedRequest, 'status' | 'revision' | 'isReplayed' | 'note'>;
+type AuditedResult = Pick<
+  AuditedRequest,
+  'status' | 'revision' | 'isReplayed' | 'note' | 'process'
+>;
 
 /** A permission check that every valid token passes. */
 export const anyRules: Right = () => true;

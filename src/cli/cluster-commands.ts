@@ -58,7 +58,7 @@ export function addClusterCommands(program: StrictCommand): void {
     },
     '[level]',
   );
-  runs(logLevel, async () => (await import('./cluster/log-level.ts')).logLevel);
+  runs(withNote(logLevel), async () => (await import('./cluster/log-level.ts')).logLevel);
 
   addLeaderCommands(program);
   addMemberCommands(program);
@@ -145,7 +145,7 @@ export function addClusterCommands(program: StrictCommand): void {
     },
     '<place>',
   );
-  runs(retire, async () => (await import('./backup/destinations.ts')).retire);
+  runs(withNote(retire), async () => (await import('./backup/destinations.ts')).retire);
 
   const compact = declare(
     program,
@@ -204,7 +204,7 @@ function addLeaderCommands(program: StrictCommand): void {
     },
     '[replica]',
   );
-  runs(withDryRun(transfer), async () => (await import('./cluster/leader.ts')).transfer);
+  runs(withChange(transfer), async () => (await import('./cluster/leader.ts')).transfer);
 }
 
 function addMemberCommands(program: StrictCommand): void {
@@ -235,7 +235,7 @@ function addMemberCommands(program: StrictCommand): void {
     '<peerUrl>',
     '<clientUrl>',
   ).option('--non-voting', 'add it as a non-voting member, to promote later');
-  runs(withDryRun(add), async () => (await import('./cluster/members.ts')).add);
+  runs(withChange(add), async () => (await import('./cluster/members.ts')).add);
   const remove = declare(
     members,
     {
@@ -245,7 +245,7 @@ function addMemberCommands(program: StrictCommand): void {
     },
     '<replica>',
   ).option('-y, --yes', 'skip the confirmation prompt');
-  runs(withDryRun(remove), async () => (await import('./cluster/members.ts')).remove);
+  runs(withChange(remove), async () => (await import('./cluster/members.ts')).remove);
   const promote = declare(
     members,
     {
@@ -255,7 +255,7 @@ function addMemberCommands(program: StrictCommand): void {
     },
     '<replica>',
   );
-  runs(withDryRun(promote), async () => (await import('./cluster/members.ts')).promote);
+  runs(withChange(promote), async () => (await import('./cluster/members.ts')).promote);
   const replace = declare(
     members,
     {
@@ -269,7 +269,7 @@ function addMemberCommands(program: StrictCommand): void {
     '<peerUrl>',
     '<clientUrl>',
   );
-  runs(withDryRun(replace), async () => (await import('./cluster/members.ts')).replace);
+  runs(withChange(replace), async () => (await import('./cluster/members.ts')).replace);
   const move = declare(
     members,
     {
@@ -281,7 +281,7 @@ function addMemberCommands(program: StrictCommand): void {
     '<peerUrl>',
     '<clientUrl>',
   );
-  runs(withDryRun(move), async () => (await import('./cluster/members.ts')).move);
+  runs(withChange(move), async () => (await import('./cluster/members.ts')).move);
   addApplyCommand(members);
   addReadLeaseCommand(members);
   addPriorityCommand(members);
@@ -305,7 +305,7 @@ function addApplyCommand(members: StrictCommand): void {
     .option('--dry-run', 'list the steps, and change nothing')
     .option('--wait <duration>', 'how long to wait for replicas, in all (default: 5m)')
     .option('-y, --yes', 'remove members without a confirmation prompt');
-  runs(apply, async () => (await import('./cluster/apply/apply.ts')).apply);
+  runs(withNote(apply), async () => (await import('./cluster/apply/apply.ts')).apply);
 }
 
 function addPriorityCommand(members: StrictCommand): void {
@@ -323,7 +323,7 @@ function addPriorityCommand(members: StrictCommand): void {
     '<replica>',
     '<number>',
   );
-  runs(withDryRun(priority), async () => (await import('./cluster/members.ts')).priority);
+  runs(withChange(priority), async () => (await import('./cluster/members.ts')).priority);
 }
 
 function addReadLeaseCommand(members: StrictCommand): void {
@@ -342,7 +342,7 @@ function addReadLeaseCommand(members: StrictCommand): void {
     '<replica>',
     '<state>',
   ).option('--length <duration>', 'the length of the lease; 1s by default');
-  runs(withDryRun(lease), async () => (await import('./cluster/members.ts')).readLease);
+  runs(withChange(lease), async () => (await import('./cluster/members.ts')).readLease);
 }
 
 function addQuorumCommands(program: StrictCommand): void {
@@ -363,7 +363,7 @@ function addQuorumCommands(program: StrictCommand): void {
     '<phase1>',
     '<phase2>',
   );
-  runs(withDryRun(set), async () => (await import('./cluster/quorums.ts')).set);
+  runs(withChange(set), async () => (await import('./cluster/quorums.ts')).set);
 }
 
 function addUpgradeCommands(program: StrictCommand): void {
@@ -387,7 +387,7 @@ function addUpgradeCommands(program: StrictCommand): void {
       ['upgrade finish', 'once every replica runs the new version'],
     ],
   }).option('-y, --yes', 'skip the confirmation prompt');
-  runs(withDryRun(finish), async () => (await import('./cluster/upgrade.ts')).finish);
+  runs(withChange(finish), async () => (await import('./cluster/upgrade.ts')).finish);
 }
 
 function addAccessCommands(program: StrictCommand): void {
@@ -492,8 +492,8 @@ function addAccessCommands(program: StrictCommand): void {
   runs(self, async () => (await import('./cluster/access.ts')).self);
 }
 
-function withDryRun(command: StrictCommand): StrictCommand {
-  return command.option('--dry-run', 'preview the effect without changing anything');
+function withChange(command: StrictCommand): StrictCommand {
+  return withNote(command).option('--dry-run', 'preview the effect without changing anything');
 }
 
 function withRules(command: StrictCommand): StrictCommand {

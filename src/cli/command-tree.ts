@@ -110,7 +110,7 @@ export function withAll(command: StrictCommand, description: string): StrictComm
 }
 
 export function withNote(command: StrictCommand): StrictCommand {
-  return command.option('--note <text>', 'why you do this, for the history and the audit log');
+  return command.option('--note <text>', 'why you do this, for the history or the audit log');
 }
 
 export interface MatchOption {

@@ -21,7 +21,7 @@ export function addCoordinationCommands(program: StrictCommand): void {
   )
     .option('--ttl <time>', 'how long the lock outlasts an outage', '10s')
     .option('--wait <time>', 'how long to wait for the lock (default: no limit)');
-  runs(withGrace(lock), async () => (await import('./coordination/lock.ts')).lock);
+  runs(withNote(withGrace(lock)), async () => (await import('./coordination/lock.ts')).lock);
 
   const locks = declare(
     program,
@@ -57,7 +57,7 @@ export function addCoordinationCommands(program: StrictCommand): void {
         'the value of the key (default: the hostname)',
       ).allowEmpty(),
     );
-  runs(withGrace(elect), async () => (await import('./coordination/elect.ts')).elect);
+  runs(withNote(withGrace(elect)), async () => (await import('./coordination/elect.ts')).elect);
 
   const register = declare(
     program,
@@ -88,7 +88,7 @@ export function addCoordinationCommands(program: StrictCommand): void {
     .option('--drain <time>', "from the key's removal to COMMAND's signal (default: 2s)")
     .without('--json', '"register" prints no data');
   withGrace(withoutCurl(register), '30s');
-  runs(register, async () => (await import('./coordination/register.ts')).register);
+  runs(withNote(register), async () => (await import('./coordination/register.ts')).register);
 
   const lease = declare(program, {
     usage: 'lease grant|renew|...',
@@ -120,7 +120,7 @@ export function addCoordinationCommands(program: StrictCommand): void {
     },
     '<id>',
   );
-  runs(renew, async () => (await import('./coordination/lease.ts')).renew);
+  runs(withNote(renew), async () => (await import('./coordination/lease.ts')).renew);
   const revoke = declare(
     lease,
     {

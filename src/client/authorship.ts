@@ -26,6 +26,6 @@ export interface LockClaim {
 }
 
 export interface NoteOptions {
-  /** Why the write is made, in up to 1,024 bytes. The history and the audit log keep it. */
+  /** Why the write is made, in up to 1,024 bytes. It goes to the history or the audit log. */
   readonly note?: string | undefined;
 }

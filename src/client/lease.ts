@@ -1,6 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 /** Leases and locks, which renew automatically until released and signal when they are lost. */
-import { kind, type Kinds, NAME, NUMBER } from './arguments.ts';
+import { kind, type Kinds, NAME, NUMBER, TEXT } from './arguments.ts';
+import type { NoteOptions } from './authorship.ts';
 import { pause } from './cutoff.ts';
 import { LeaseLost, LockHeld } from './errors.ts';
 import { Holding, type HoldingOptions } from './holding.ts';
@@ -11,7 +12,7 @@ import type { BufferedResponse } from './responses.ts';
 import { LEASES, LOCKS } from './routes/leases.ts';
 import type { Fence, WriteOptions } from './write.ts';
 
-export interface LeaseOptions extends CallOptions {
+export interface LeaseOptions extends CallOptions, NoteOptions {
   /** How long the lease lasts after this client stops renewing it. Defaults to 10 s. */
   readonly ttlMs?: number | undefined;
 }
@@ -42,6 +43,7 @@ export const LOCK: Kinds<LockOptions> = {
   waitMs: TIME,
   graceMs: kind('a number of at least 0', (ms) => Number.isFinite(ms) && Number(ms) >= 0),
   process: NAME,
+  note: TEXT,
   ...CALL,
 };
 
@@ -195,12 +197,12 @@ async function acquireOnce(
     readonly waitMs: number;
   },
 ): Promise<Acquired> {
-  const { signal, ticket, timeoutMs } = options;
+  const { note, process, signal, ticket, timeoutMs } = options;
   const ttlMs = Number(options.ttlMs);
   // The server is to refuse a wrong TTL as it was given.
   const graceMs = ttlMs > 0 ? (options.graceMs ?? defaultGraceMs(ttlMs)) : 0;
   const waitMs = Math.ceil(Math.min(options.waitMs, WAIT_MS));
-  const call = { process: options.process, signal, stayQueued: true, ticket, timeoutMs, waitMs };
+  const call = { note, process, signal, stayQueued: true, ticket, timeoutMs, waitMs };
   const acquire = LOCKS.acquire(name, apiDuration(ttlMs + graceMs), call);
   const response = await requests.ask({ endsFirst: true, outlivesToken: true, ...acquire });
   const { fence: number, lease } = acquire.parse(response);

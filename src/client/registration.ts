@@ -74,6 +74,7 @@ export const REGISTER: Kinds<RegisterOptions> = {
   ttlMs: NUMBER,
   waitMs: TIME,
   contentType: TEXT,
+  note: TEXT,
   takeOver: FLAG,
   onLost: FUNCTION,
   onRestored: FUNCTION,
@@ -353,9 +354,10 @@ export class Registration<Value = unknown> implements AsyncDisposable {
 
   async #write(content: Content, lease: Lease, call: ConditionOptions): Promise<void> {
     const { body, contentType } = content;
+    const { note } = this.#options;
     this.#sent = [...this.#sent, { content, lease: lease.id }].slice(-REMEMBERED_WRITES);
     try {
-      const put = KV.put(this.#entry.key, body, { contentType, lease: lease.id, ...call });
+      const put = KV.put(this.#entry.key, body, { contentType, lease: lease.id, note, ...call });
       this.#value.written(content, (await this.#requests.ask(put)).revision);
     } catch (error) {
       if (error instanceof LeaseLost) this.#drop(lease, error);

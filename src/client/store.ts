@@ -524,10 +524,10 @@ export class Store {
     for (;;) {
       const lock = await this.lock(name, options);
       const { fence, lease } = lock;
-      const { signal, timeoutMs } = options;
+      const { note, signal, timeoutMs } = options;
       try {
         // A predecessor's key has ended with its lock, so a key that exists is somebody else's.
-        await this.put(name, value, { fence, lease, ifAbsent: true, signal, timeoutMs });
+        await this.put(name, value, { fence, lease, ifAbsent: true, note, signal, timeoutMs });
         this.#requests.elections.set(this.#space.key(name), lease);
         return lock;
       } catch (error) {

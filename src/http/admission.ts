@@ -112,7 +112,8 @@ function exchangeOf(arrived: Arrived, caller: Caller, secret?: string): HttpExch
     if (routing.route === undefined) throw routing.problem;
     const { route, target } = routing;
     checkLoad(context, route);
-    const isGuarded = isAudited(caller, route) || caller.hasCredentials;
+    const mayHaveNote = target.query !== undefined;
+    const isGuarded = isAudited(caller, route, mayHaveNote) || caller.hasCredentials;
     const admitted = { context, request, response, headers, route, target, caller };
     return isGuarded ? new GuardedExchange(admitted) : new HttpExchange(admitted);
   } catch (error) {

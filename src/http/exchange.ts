@@ -119,8 +119,8 @@ export class HttpExchange implements Requester {
     return SAFE_METHODS.has(this.request.method ?? '');
   }
 
-  /** Tells the audit log what the request is about to change, and why. */
-  willChange(_subject: Subject, _note?: string): void {}
+  /** Tells the audit log what the request is about to change, why, and for which process. */
+  willChange(_subject: Subject, _note?: string, _process?: string): void {}
 
   /** Lets caches store the response and revalidate it, by its `ETag` or its URL. */
   allowCaching(caching: Caching = 'no-cache'): void {

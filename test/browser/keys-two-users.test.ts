@@ -328,6 +328,14 @@ describe.skipIf(!hasBrowser)('a colleague reads in the history why', () => {
     expect([await view.faults(), await colleague.faults()]).toEqual([[], []]);
   });
 
+  test('a lock was taken', async () => {
+    const view = await openWith(ADMIN, 'locks?lock=maintenance');
+    await view.press('Acquire');
+    await view.fill(NOTE, 'disks are swapped');
+    await view.press('Acquire maintenance');
+    await expect.poll(() => cluster.replica(1).wholeLog()).toContain('disks are swapped');
+  });
+
   test('a lease was ended, and a lock released', async () => {
     const store = admin();
     const lock = await store.lock('stuck', { ttlMs: HOUR_MS });

@@ -100,8 +100,10 @@ describe.skipIf(!hasBrowser)('members', () => {
 
     await choose(view, 5, 'Remove');
     await view.sees(/-X DELETE \S+\/v1\/cluster\/members\/5$/);
+    await view.fill('Note (optional)', 'the rack is retired');
     await view.press('Remove replica 5');
     await view.sees('Replica 5 was removed');
+    await expect.poll(() => cluster.replica(1).wholeLog()).toContain('the rack is retired');
     await voters(cluster, [1, 2, 4]);
 
     await view.press('Change the quorums');

@@ -236,6 +236,9 @@ test('each write of the client takes a note', async () => {
 });
 
 test('the audit log has the note of a write that makes no revision', async () => {
+  const { clientUrl, peerUrl } = cluster.replica(1).plan;
+  const member = { id: 1, peerUrl, clientUrl, priority: 7 };
+  await store.maintenance.expectBackups('tape', { everyMs: 86_400_000 });
   const commands = [
     ['quota', 'set', 'team/', '--keys', '5'],
     ['quota', 'delete', 'team/'],
@@ -243,10 +246,37 @@ test('the audit log has the note of a write that makes no revision', async () =>
     ['access', 'change', 'guest', '--rate', '5'],
     ['access', 'renew', 'guest'],
     ['access', 'remove', 'guest', '--yes'],
+    ['lease', 'renew', (await store.leases.grant('1h')).id],
+    ['members', 'priority', '1', '5'],
+    ['members', 'apply', file('members.json', JSON.stringify([member]))],
+    ['leader', 'transfer', '1'],
+    ['quorums', 'set', '1', '1'],
+    ['upgrade', 'finish', '--yes'],
+    ['log-level', 'info'],
+    ['backup', 'retire', 'tape'],
   ];
   for (const words of commands) {
     const note = `为了 ${words.slice(0, 2).join(' ')}`;
     await admin.output(...words, '--note', note);
     await expect.poll(() => cluster.replica(1).wholeLog()).toContain(`"note":"${note}"`);
   }
+});
+
+test('a lock has its note in the audit log, beside its process', async () => {
+  await admin.output('lock', 'migration', '--note', '工单 312', '--', 'true');
+  const replica = cluster.replica(1);
+  await expect.poll(() => replica.wholeLog()).toContain('工单 312');
+  expect(JSON.parse(/^.*工单 312.*$/m.exec(replica.wholeLog())?.[0] ?? '')).toMatchObject({
+    operation: 'acquireLock',
+    on: ['migration'],
+    note: '工单 312',
+    process: expect.stringContaining(' pid '),
+  });
+});
+
+test('the keys of elect and register have their notes', async () => {
+  await admin.output('elect', 'kept/leader', '--note', 'elected', '--', 'true');
+  const registered = admin.start(['register', 'kept/web', 'here', '--note', 'registered']);
+  await registered.printed('registered "kept/web"');
+  expect((await notesOf('kept/')).filter(Boolean)).toEqual(['registered', 'elected']);
 });

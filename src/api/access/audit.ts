@@ -31,8 +31,10 @@ export interface AuditEntry {
    * tokens. For a compaction, the target is the revision.
    */
   readonly on: readonly string[];
-  /** The note of the write. In a request for a lock, it names the process. */
+  /** Why the change was made. */
   readonly note?: string;
+  /** The process that has asked for a lock. */
+  readonly process?: string;
   readonly outcome: 'done' | 'refused' | 'unknown';
   readonly status: number;
   /** The store's revision after the request, if the request changed the store. */
@@ -55,6 +57,7 @@ export interface AuditedRequest {
   readonly operation: string | undefined;
   readonly names: readonly string[];
   readonly note?: string | undefined;
+  readonly process?: string | undefined;
   /** The HTTP status. Requests on the etcd port are audited with HTTP status codes too. */
   readonly status: number;
   readonly revision?: number | undefined;
@@ -163,6 +166,7 @@ function entryOf(audited: AuditedRequest): AuditEntry {
     ...(audited.jwtRefused === undefined ? {} : { jwtRefused: audited.jwtRefused }),
     ...(audited.traceId === undefined ? {} : { traceId: audited.traceId }),
     ...(audited.note === undefined ? {} : { note: audited.note }),
+    ...(audited.process === undefined ? {} : { process: audited.process }),
     ...(revision === undefined ? {} : { revision }),
     ...(isReplayed === true ? { replayed: true } : {}),
   };

@@ -64,7 +64,7 @@ export async function retire({ args: [given = ''], session }: Call<object>): Pro
   }
   const result = await session.write(
     { undone: 'not retired', check: ['health'] },
-    ({ maintenance }, { signal }) => maintenance.retireDestination(name, { signal }),
+    ({ maintenance }, { note, signal }) => maintenance.retireDestination(name, { note, signal }),
   );
   if (session.isJson) session.out.json({ name, ...result });
   else

@@ -19,12 +19,15 @@ export async function logLevel({ args, session }: Call<object>): Promise<number>
     );
   }
   const { endpoints, out } = session;
+  const { note } = session.options;
+  if (level === undefined && note !== undefined)
+    throw new UsageError('--note is for a change: give a level, or leave it out');
   const timeoutMs = Math.min(ASK_MS, session.timeoutMs);
   const ask = (endpoint: string) => {
     const { maintenance } = session.connectTo([endpoint]);
     return level === undefined
       ? maintenance.logLevel({ timeoutMs })
-      : maintenance.setLogLevel(level, { timeoutMs });
+      : maintenance.setLogLevel(level, { note, timeoutMs });
   };
   const results = await Promise.allSettled(endpoints.map(ask));
   let status: number = EXIT.done;

@@ -85,7 +85,11 @@ async function win(
   for (;;) {
     try {
       return await session.reach(() =>
-        session.client.elect(name, value, { ...terms, process: PROCESS }),
+        session.client.elect(name, value, {
+          ...terms,
+          process: PROCESS,
+          note: session.options.note,
+        }),
       );
     } catch (error) {
       if (!session.wasReached || !isOutage(error)) throw error;

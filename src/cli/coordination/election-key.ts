@@ -10,7 +10,7 @@ const AGAIN_MS = 1_000;
 
 /** Runs until `signal` aborts. A value that is put under the lock's lease is kept from then on. */
 export async function keepElectionKey(
-  { client, out }: Session,
+  { client, options: { note }, out }: Session,
   { fence, lease }: Elected,
   value: string,
   signal: AbortSignal,
@@ -24,7 +24,7 @@ export async function keepElectionKey(
   };
   const restore = async (item: Item | undefined): Promise<void> => {
     const condition = item === undefined ? { ifAbsent: true } : { ifRevision: item.revision };
-    const options = { fence, lease, contentType: own?.contentType, signal, ...condition };
+    const options = { fence, lease, contentType: own?.contentType, note, signal, ...condition };
     await client.put(fence.name, own?.bytes ?? value, options);
     const what = item === undefined ? 'deleted' : `overwritten at revision ${item.revision}`;
     out.note(`synod: the key ${name} was ${what}; restored it`);

@@ -57,7 +57,7 @@ export class KeptKey {
       try {
         // Wait for another owner only once the user has been told of it.
         const waitMs = said === 'key_taken' ? Infinity : 0;
-        const options = { ttlMs, waitMs, takeOver: true, signal };
+        const options = { ttlMs, waitMs, takeOver: true, note: session.options.note, signal };
         registration ??= await session.client.register(key, value, options);
         this.#last = registration;
         error = registration.error;

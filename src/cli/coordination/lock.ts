@@ -33,7 +33,7 @@ export async function lock({
   const terms = termsOf(options);
   const waitMs = options.wait === undefined ? undefined : parseWait('--wait', options.wait);
   const held = await session.reach(() =>
-    session.client.lock(name, { ...terms, waitMs, process: PROCESS }),
+    session.client.lock(name, { ...terms, waitMs, process: PROCESS, note: session.options.note }),
   );
   const environment = { ...session.environment, SYNOD_FENCE: fenceOf(held) };
   let status: number = EXIT.done;

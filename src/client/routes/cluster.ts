@@ -1,5 +1,6 @@
 /** `client.cluster`: the members, the leader, the quorums and upgrades. */
 import { argument, fields, FINITE, oneOf, options, TEXT, WHOLE } from '../arguments.ts';
+import type { NoteOptions } from '../authorship.ts';
 import type { Notice } from '../notice.ts';
 import { CALL, FLAG } from '../options.ts';
 import type { CallOptions, Request } from '../requests.ts';
@@ -204,7 +205,7 @@ export interface StatusOptions extends CallOptions {
   readonly linearizable?: boolean | undefined;
 }
 
-export interface ChangeOptions extends CallOptions {
+export interface ChangeOptions extends CallOptions, NoteOptions {
   /** Reports what would happen without changing anything. */
   readonly dryRun?: boolean | undefined;
 }
@@ -326,7 +327,7 @@ export type ClusterMethods = {
 const MEMBERS = '/v1/cluster/members';
 const ID = argument('the id', WHOLE);
 const ADDRESS = { peerUrl: TEXT, clientUrl: TEXT };
-const CHANGE = options({ dryRun: FLAG, ...CALL });
+const CHANGE = options({ dryRun: FLAG, note: TEXT, ...CALL });
 
 export const CLUSTER = {
   status: route([options({ linearizable: FLAG, ...CALL })], (options?: StatusOptions) =>
@@ -366,7 +367,7 @@ export const CLUSTER = {
       report(change('POST', `${MEMBERS}/${id}/replace`, options), options, successor),
   ),
   setReadLease: route(
-    [ID, options({ lengthMs: FINITE, dryRun: FLAG, ...CALL })],
+    [ID, options({ lengthMs: FINITE, dryRun: FLAG, note: TEXT, ...CALL })],
     (id: number, options?: ReadLeaseOptions) =>
       report(change('PUT', `${MEMBERS}/${id}/read-lease`, options), options, {
         lengthMs: options?.lengthMs && Math.ceil(options.lengthMs),
@@ -404,8 +405,8 @@ function report(request: Request, options?: ChangeOptions, body?: object) {
 }
 
 /** A dry run changes nothing, so it is retried like a read, and its outcome is never unknown. */
-function planned(request: Request, { dryRun }: ChangeOptions = {}, body?: object): Request {
+function planned(request: Request, { dryRun, note }: ChangeOptions = {}, body?: object): Request {
   const isRetryable = String(dryRun) === 'true';
   const retries = { isRetryable, isRead: isRetryable, isPatient: !isRetryable };
-  return { ...request, ...retries, query: { dryRun }, ...(body && jsonBody(body)) };
+  return { ...request, ...retries, query: { dryRun, note }, ...(body && jsonBody(body)) };
 }

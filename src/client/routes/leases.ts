@@ -1,6 +1,6 @@
 /** `client.leases` and `client.locks`: low-level requests, with no automatic renewal. */
 import { argument, FINITE, NAME, options, TEXT } from '../arguments.ts';
-import type { LockClaim } from '../authorship.ts';
+import type { LockClaim, NoteOptions } from '../authorship.ts';
 import type { Page } from '../listing.ts';
 import { encodeName, nameSegment } from '../names.ts';
 import {
@@ -64,13 +64,15 @@ export interface ListedLock extends LockJson {
   readonly holder?: string;
 }
 
-interface AcquireOptions extends Omit<TracedOptions, 'note'>, Pick<Request, 'waitMs'> {
+interface AcquireOptions extends TracedOptions, Pick<Request, 'waitMs'> {
   /** Stays in the lock's wait queue after a timeout. Retry with the `LockHeld` error's ticket. */
   readonly stayQueued?: boolean | undefined;
   readonly ticket?: string | undefined;
   /** Names this process to those who look at the lock. */
   readonly process?: string | undefined;
 }
+
+type RenewalOptions = CallOptions & NoteOptions;
 
 export type LeasesMethods = {
   /**
@@ -158,7 +160,7 @@ const ID = argument('the id', LEASE);
 const LOCK_NAME = argument('the name', NAME);
 const TTL = argument('the ttl', DURATION);
 const HELD = argument('the fence', FENCE);
-const { note: _note, ...UNNOTED } = TRACED;
+const RENEWAL = options({ note: TEXT, ...CALL });
 const { fence: _fence, ...UNFENCED } = TRACED;
 
 export const LEASES = {
@@ -176,7 +178,7 @@ export const LEASES = {
   get: route([ID, options(READ)], (id: string, options?: ReadOptions) =>
     returning<LeaseJson>('id', read(leasePath(id), options)),
   ),
-  keepAlive: route([ID, options(CALL)], (id: string, options?: CallOptions) =>
+  keepAlive: route([ID, RENEWAL], (id: string, options?: RenewalOptions) =>
     returning<LeaseRenewed>('remaining', keepAlive(leasePath(id), options)),
   ),
   revoke: route([ID, options(TRACED)], (id: string, options: TracedOptions = {}) =>
@@ -192,7 +194,7 @@ export const LOCKS = {
     [
       LOCK_NAME,
       TTL,
-      options({ waitMs: FINITE, stayQueued: FLAG, ticket: TEXT, process: NAME, ...UNNOTED }),
+      options({ waitMs: FINITE, stayQueued: FLAG, ticket: TEXT, process: NAME, ...TRACED }),
     ],
     (name: string, ttl: string, options: AcquireOptions = {}) => {
       const { stayQueued, ticket, waitMs } = options;
@@ -220,7 +222,7 @@ export const LOCKS = {
   get: route([LOCK_NAME, options(READ)], (name: string, options?: ReadOptions) =>
     returning<LockJson>('fence', read(lockPath(name), options)),
   ),
-  keepAlive: route([HELD, options(CALL)], (fence: Fence, options?: CallOptions) =>
+  keepAlive: route([HELD, RENEWAL], (fence: Fence, options?: RenewalOptions) =>
     returning<LockRenewed>('remaining', {
       ...keepAlive(lockPath(fence.name), options),
       headers: fenceHeader(fence),
@@ -237,8 +239,15 @@ export const LOCKS = {
 };
 
 /** Keep-alives carry no idempotency key, so that every attempt really renews the lease. */
-function keepAlive(path: string, { signal, timeoutMs }: CallOptions = {}): Request {
-  return { method: 'POST', path: `${path}/keepalive`, signal, timeoutMs, isRetryable: true };
+function keepAlive(path: string, { note, signal, timeoutMs }: RenewalOptions = {}): Request {
+  return {
+    method: 'POST',
+    path: `${path}/keepalive`,
+    query: { note },
+    signal,
+    timeoutMs,
+    isRetryable: true,
+  };
 }
 
 function leasePath(id: string): string {

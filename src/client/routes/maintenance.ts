@@ -1,6 +1,6 @@
 /** `client.maintenance`: the health, metrics, log, events and backups of one replica. */
 import { argument, fields, kind, NUMBER, options, TEXT, WHOLE } from '../arguments.ts';
-import type { Authorship } from '../authorship.ts';
+import type { Authorship, NoteOptions } from '../authorship.ts';
 import { serverEventsIn } from '../event-stream.ts';
 import { wholeMs } from '../item.ts';
 import { isObject, type JsonObject } from '../json.ts';
@@ -226,6 +226,7 @@ export type MaintenanceMethods = {
 };
 
 const PLAIN = [options(CALL)];
+const NOTED = options({ note: TEXT, ...CALL });
 const DESTINATIONS = '/v1/backup/destinations';
 const DESTINATION = argument('the name', TEXT);
 const KINDS = kind('an array of strings', (all) => Array.isArray(all) && all.every(TEXT.accepts));
@@ -254,10 +255,10 @@ export const MAINTENANCE = {
     returning<LogLevel>('level', get('/v1/log-level', options)),
   ),
   setLogLevel: route(
-    [argument('the level', TEXT), ...PLAIN],
-    (level: string, options?: CallOptions) =>
+    [argument('the level', TEXT), NOTED],
+    (level: string, options?: CallOptions & NoteOptions) =>
       returning<LogLevel>('level', {
-        ...get('/v1/log-level', options),
+        ...get('/v1/log-level', options, { note: options?.note }),
         method: 'PUT',
         ...jsonBody({ level }),
       }),
@@ -312,11 +313,13 @@ export const MAINTENANCE = {
         ...jsonBody({ everyMs: wholeMs(options.everyMs) }),
       }),
   ),
-  retireDestination: route([DESTINATION, ...PLAIN], (name: string, options?: CallOptions) =>
-    returning<{ readonly revision: number }>('revision', {
-      ...change('DELETE', DESTINATIONS, options),
-      query: { name },
-    }),
+  retireDestination: route(
+    [DESTINATION, NOTED],
+    (name: string, options?: CallOptions & NoteOptions) =>
+      returning<{ readonly revision: number }>('revision', {
+        ...change('DELETE', DESTINATIONS, options),
+        query: { name, note: options?.note },
+      }),
   ),
 };
 

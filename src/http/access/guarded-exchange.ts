@@ -8,22 +8,25 @@ import type { Caching } from '../context.ts';
 import { type Admitted, HttpExchange } from '../exchange.ts';
 import { textOf } from '../keys/authors.ts';
 import type { Problem } from '../problem.ts';
+import { AUDIT_NOTE } from '../request/note.ts';
 import type { Route } from '../route-spec.ts';
 import { denied, isRefusedAccess } from './refusals.ts';
 import { isAllowed, isPublic, namesInTarget } from './route-rule.ts';
 
 /**
  * Whether to audit the request. Changes to access control are audited even while it is off, because
- * they determine who has access once it is turned on.
+ * they determine who has access once it is turned on. So is a change whose note would be lost.
  */
-export function isAudited(caller: Caller, { spec }: Route): boolean {
-  return caller.isAudited || spec.access === 'writeAccess';
+export function isAudited(caller: Caller, { spec }: Route, hasNote: boolean): boolean {
+  if (caller.isAudited || spec.access === 'writeAccess') return true;
+  return hasNote && spec.query['note'] === AUDIT_NOTE;
 }
 
 export class GuardedExchange extends HttpExchange {
   override readonly requestId: string;
   #subject: Subject | undefined;
   #note: string | undefined;
+  #process: string | undefined;
 
   constructor(admitted: Admitted) {
     super(admitted);
@@ -32,9 +35,10 @@ export class GuardedExchange extends HttpExchange {
     if (this.isRead && this.route.spec.access === 'writeCluster') this.#subject = [];
   }
 
-  override willChange(subject: Subject, note = this.#note): void {
+  override willChange(subject: Subject, note = this.#note, process?: string): void {
     this.#subject = subject;
     this.#note = note;
+    this.#process = process;
   }
 
   override respond(...parts: Parameters<HttpExchange['respond']>): void {
@@ -72,13 +76,14 @@ export class GuardedExchange extends HttpExchange {
   }
 
   #record(status: number, revision?: number): void {
-    if (this.#subject === undefined || !isAudited(this.caller, this.route)) return;
     const note = this.#note && textOf(this.#note);
+    if (this.#subject === undefined || !isAudited(this.caller, this.route, Boolean(note))) return;
     this.caller.recordChange(this.#subject, {
       status,
       revision,
       isReplayed: this.isReplayed,
       note,
+      process: this.#process && textOf(this.#process),
     });
   }
 }

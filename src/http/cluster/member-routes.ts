@@ -21,10 +21,12 @@ import type { HttpExchange } from '../exchange.ts';
 import { notDone, unknownOutcome } from '../response/outcome.ts';
 import { Problem, problemOf } from '../problem.ts';
 import { expectNoBody, readJson } from '../request/body.ts';
+import { AUDIT_NOTE } from '../request/note.ts';
 import { parseWhole } from '../request/numbers-and-durations.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { DRY_RUN, parseQuery } from '../request/query.ts';
 import { quoteBytes } from '../request/quoting.ts';
+import { noteIn } from '../request/write.ts';
 import { eventualQuorums } from './eventual-quorums.ts';
 import {
   addMemberSchema,
@@ -78,7 +80,7 @@ const reportContent = { 'application/json': { type: 'json', schema: changeReport
 const change = {
   tag: 'Cluster',
   access: 'writeCluster',
-  query: { dryRun: DRY_RUN },
+  query: { dryRun: DRY_RUN, note: AUDIT_NOTE },
   headers: ['Prefer'],
 } as const;
 
@@ -290,11 +292,21 @@ function parseMemberId(exchange: HttpExchange): ReplicaId {
   throw new Problem('invalid_parameter', detail, { extra: { parameter: 'id' } });
 }
 
+interface ChangeOptions {
+  readonly dryRun: boolean;
+  readonly note: string | undefined;
+}
+
+function parseChangeOptions(exchange: HttpExchange): ChangeOptions {
+  const query = parseQuery(exchange, change.query);
+  return { dryRun: query.flag('dryRun'), note: noteIn(query) };
+}
+
 function withoutBody(exchange: HttpExchange, order: RequestedChange): void {
-  const dryRun = parseQuery(exchange, change.query).flag('dryRun');
+  const options = parseChangeOptions(exchange);
   expectNoBody(exchange);
   if (redirectsToLeader(exchange)) return;
-  sendOrder(exchange, order, dryRun);
+  sendOrder(exchange, order, options);
 }
 
 function withBody<Schema extends z.ZodType>(
@@ -302,16 +314,20 @@ function withBody<Schema extends z.ZodType>(
   { body }: { readonly body: { readonly schema: Schema } },
   orderOf: (json: z.infer<Schema>) => RequestedChange,
 ): void {
-  const dryRun = parseQuery(exchange, change.query).flag('dryRun');
+  const options = parseChangeOptions(exchange);
   if (redirectsToLeader(exchange)) return;
-  readJson(exchange, body.schema, (json) => sendOrder(exchange, orderOf(json), dryRun));
+  readJson(exchange, body.schema, (json) => sendOrder(exchange, orderOf(json), options));
 }
 
 const UNANSWERED_DRY_RUN =
   'the leader did not answer the dry run: too few replicas may be up or able to reach each other';
 
-function sendOrder(exchange: HttpExchange, order: RequestedChange, dryRun: boolean): void {
-  if (!dryRun) exchange.willChange(replicasIn(order));
+function sendOrder(
+  exchange: HttpExchange,
+  order: RequestedChange,
+  { dryRun, note }: ChangeOptions,
+): void {
+  if (!dryRun) exchange.willChange(replicasIn(order), note);
   whileAllowed(exchange, () => {
     exchange.context.replica.changeMembership(order, dryRun, (outcome) =>
       dryRun && outcome.type === 'unknown'

@@ -19,6 +19,7 @@ import { notDone } from '../response/outcome.ts';
 import { Problem, problemOf } from '../problem.ts';
 import { expectNoBody, expectNoInput, readJson } from '../request/body.ts';
 import { readLatest } from '../request/consistency.ts';
+import { AUDIT_NOTE } from '../request/note.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { DRY_RUN, parseQuery, WRITE_PARAMETERS } from '../request/query.ts';
 import {
@@ -43,7 +44,7 @@ import {
   WRITE_HEADERS,
   WRITE_PROBLEMS,
 } from '../route-spec.ts';
-import { parseWriteOptions, write } from '../request/write.ts';
+import { noteIn, parseWriteOptions, write } from '../request/write.ts';
 import { memberRoutes } from './member-routes.ts';
 import { route } from '../router.ts';
 import { type Compact, MAX_RAISED_REVISION } from '../../kv/revisions.ts';
@@ -115,7 +116,7 @@ const TRANSFER = {
   summary: 'Transfer leadership',
   description: 'Makes another voter the leader, once it has caught up.',
   access: 'writeCluster',
-  query: { dryRun: DRY_RUN },
+  query: { dryRun: DRY_RUN, note: AUDIT_NOTE },
   headers: ['Prefer'],
   body: { type: 'json', schema: transferLeadershipSchema, limit: 'jsonBytes' },
   responses: {
@@ -223,14 +224,15 @@ function jsonStatus(status: ReplicaStatus, context: HttpContext): string {
 
 function serveLeaderTransfer(exchange: HttpExchange): void {
   const { replica } = exchange.context;
-  const dryRun = parseQuery(exchange, TRANSFER.query).flag('dryRun');
+  const query = parseQuery(exchange, TRANSFER.query);
+  const [dryRun, note] = [query.flag('dryRun'), noteIn(query)];
   if (redirectsToLeader(exchange)) return;
   readJson(exchange, TRANSFER.body.schema, ({ to }) => {
     const status = replica.status();
     const refusal = successorRefusal(to, status);
     if (refusal !== undefined) throw problemOf('transfer_refused', refusal);
     if (dryRun) return explainTransfer(exchange, to, status);
-    exchange.willChange([`${to}`]);
+    exchange.willChange([`${to}`], note);
     whileAllowed(exchange, () => {
       replica.transferLeadership(to, (outcome) => respondToTransfer(exchange, outcome));
     });

@@ -24,6 +24,7 @@ import {
   readWith,
 } from '../request/consistency.ts';
 import { jsonBytesField } from '../request/key-encoding.ts';
+import { AUDIT_NOTE } from '../request/note.ts';
 import { formatDuration } from '../request/numbers-and-durations.ts';
 import { prefersToStayQueued, redirectsToLeader } from '../request/prefer-header.ts';
 import { parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
@@ -82,8 +83,7 @@ const ACQUIRE = {
     'in the order in which they asked for it.',
   access: 'useLock',
   pathParameter: LOCK_IN_PATH,
-  // `Synod-Process` takes the place of a note.
-  query: { timeout: WRITE_PARAMETERS.timeout, trace: WRITE_PARAMETERS.trace },
+  query: { ...WRITE_PARAMETERS, note: AUDIT_NOTE },
   headers: [...WRITE_HEADERS, 'Synod-Process'],
   body: { type: 'json', schema: acquireLockSchema, limit: 'jsonBytes' },
   responses: {
@@ -187,7 +187,7 @@ const FIRST_TICKET_MS = 1_000;
 function serveAcquire(exchange: HttpExchange): void {
   const name = parseKey(exchange);
   const writeOptions = parseWriteOptions(parseQuery(exchange, ACQUIRE.query));
-  const note = parseProcess(exchange);
+  const process = parseProcess(exchange);
   const refuse = refuseWithHolder.bind(undefined, exchange, name);
   if (redirectsToLeader(exchange)) return;
   readJson(exchange, ACQUIRE.body.schema, ({ ticket, ttl: ttlMs, wait = 0 }, body) => {
@@ -207,16 +207,21 @@ function serveAcquire(exchange: HttpExchange): void {
       waitMs: queuedMs,
       ...(ticket && { ticket }),
     } as const;
-    write(exchange, operation, { ...writeOptions, body, note, refuse }, (answer, idempotency) => {
-      if (answer.type === 'lockHeld') return respondHeld(exchange, name, answer);
-      if (answer.type !== 'lockQueued') throw new Error(`unexpected answer: ${answer.type}`);
-      const { revision, waiter } = answer;
-      const position = positionOf(operation, revision);
-      const next = stays ? formatTicket({ position, waiter }) : undefined;
-      const isBrief = stays && exchange.isReplayed;
-      const place = { name, waiter, position, idempotency, ticket: next };
-      waitInQueue(exchange, isBrief ? Math.min(waitMs, FIRST_TICKET_MS) : waitMs, place);
-    });
+    write(
+      exchange,
+      operation,
+      { ...writeOptions, body, process, refuse },
+      (answer, idempotency) => {
+        if (answer.type === 'lockHeld') return respondHeld(exchange, name, answer);
+        if (answer.type !== 'lockQueued') throw new Error(`unexpected answer: ${answer.type}`);
+        const { revision, waiter } = answer;
+        const position = positionOf(operation, revision);
+        const next = stays ? formatTicket({ position, waiter }) : undefined;
+        const isBrief = stays && exchange.isReplayed;
+        const place = { name, waiter, position, idempotency, ticket: next };
+        waitInQueue(exchange, isBrief ? Math.min(waitMs, FIRST_TICKET_MS) : waitMs, place);
+      },
+    );
   });
 }
 

@@ -8,6 +8,12 @@ export const NOTE = {
   description: `Why this write is made, in 1 to ${MAX_NOTE_BYTES} bytes of text. The history and the audit log keep it.`,
 } as const satisfies Parameter;
 
+/** For changes whose note has no place in the replicated log. */
+export const AUDIT_NOTE = {
+  type: 'bytes',
+  description: `Why this change is made, in 1 to ${MAX_NOTE_BYTES} bytes of text. The audit log keeps it, also while access control is off.`,
+} as const satisfies Parameter;
+
 /** What is wrong with a note, given in UTF-8 as a byte string. */
 export function noteProblem(bytes: string): string | undefined {
   if (bytes === '') return 'is empty: give it a text, or leave it out';

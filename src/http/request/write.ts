@@ -29,15 +29,21 @@ export interface WriteOptions {
   readonly body?: Uint8Array;
   /** Text for the history and the audit log: UTF-8, as a byte string. */
   readonly note?: string | undefined;
+  /** Who asks for a lock. Its command carries this, and only the audit log has the note. */
+  readonly process?: string | undefined;
   /** Responds in place of `exchange.refuse` if the write is refused. */
   readonly refuse?: (problem: Problem, revision: number | undefined) => void;
 }
 
-export function parseWriteOptions(query: Query<keyof typeof WRITE_PARAMETERS>): WriteOptions {
+export function noteIn(query: Query<'note'>): string | undefined {
   const note = query.text('note');
   const problem = note === undefined ? undefined : noteProblem(note);
   if (problem !== undefined) throw invalid('note', problem);
-  return { deadlineMs: query.deadlineMs(), trace: query.flag('trace'), note };
+  return note;
+}
+
+export function parseWriteOptions(query: Query<keyof typeof WRITE_PARAMETERS>): WriteOptions {
+  return { note: noteIn(query), deadlineMs: query.deadlineMs(), trace: query.flag('trace') };
 }
 
 /**
@@ -52,7 +58,8 @@ export function write(
 ): void {
   const { caller, context, headers } = exchange;
   const { fence, idempotencyKey } = headers;
-  const { body, deadlineMs, note, trace } = wanted;
+  const { body, deadlineMs, process, trace } = wanted;
+  const note = operation.type === 'lockAcquire' ? process : wanted.note;
   const { sender: by, token } = caller;
   const right = mayPropose({ operation, fence });
   const startedAtMs = context.clock.nowMs();
@@ -62,9 +69,9 @@ export function write(
       if (isAllowed) write(exchange, operation, { ...wanted, deadlineMs: leftMs() }, done);
       else exchange.refuse(lacksRight(caller, right));
     });
-  exchange.willChange(operation, note);
+  exchange.willChange(operation, wanted.note, process);
   if (!caller.has(right)) return recheckRights();
-  const denial = caller.admitWrite(operation, context.replica.store, note);
+  const denial = caller.admitWrite(operation, context.replica.store, wanted.note);
   if (denial !== undefined) return exchange.refuse(denied(denial));
   const owner = by ?? caller.sentToken;
   const idempotency =

@@ -3,7 +3,9 @@ import type { FastifyInstance } from 'fastify';
 import { whileAllowed } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { expectNoInput, readJson } from '../request/body.ts';
+import { AUDIT_NOTE } from '../request/note.ts';
 import { parseQuery } from '../request/query.ts';
+import { noteIn } from '../request/write.ts';
 import {
   COMMON_PROBLEMS,
   JSON_PROBLEMS,
@@ -46,7 +48,7 @@ const CHANGE = {
   description:
     'For this replica alone, until it restarts or gets SIGHUP. The audit is logged at any level.',
   access: 'writeCluster',
-  query: {},
+  query: { note: AUDIT_NOTE },
   headers: [],
   body: { type: 'json', schema: setLogLevelSchema, limit: 'jsonBytes' },
   responses,
@@ -60,9 +62,9 @@ function serveLevel(exchange: HttpExchange): void {
 }
 
 function serveChange(exchange: HttpExchange): void {
-  parseQuery(exchange, CHANGE.query);
+  const note = noteIn(parseQuery(exchange, CHANGE.query));
   readJson(exchange, CHANGE.body.schema, ({ level }) => {
-    exchange.willChange([level]);
+    exchange.willChange([level], note);
     whileAllowed(exchange, () => {
       exchange.context.logLevel.set(level);
       respondWithLevel(exchange);

@@ -18,12 +18,14 @@ const TEXT = texts(
     again: 'What you have entered is kept. Check it, and confirm again.',
     label: (label: string) => `${label}: `,
     note: 'Say why. The note goes to the audit log and the Log view.',
+    auditedNote: 'Say why. The note goes to the audit log.',
   },
   {
     undone: '你的操作未执行。',
     again: '你填写的内容已保留，请核对后再次确认。',
     label: (label) => `${label}：`,
     note: '写明原因，备注会记入审计日志，并显示在日志页面。',
+    auditedNote: '写明原因，备注会记入审计日志。',
   },
 );
 
@@ -83,8 +85,14 @@ function unconditional<Result>(call: Call<Result>): Call<Result> {
   return { ...call, headers };
 }
 
-export function AuditNoteField({ note }: { readonly note: Signal<string> }): JSX.Element {
-  return <NoteField note={note} hint={TEXT.value.note} />;
+interface AuditNoteProps {
+  readonly note: Signal<string>;
+  /** The replicated log has no place for this change's note. */
+  readonly isOnlyAudited?: boolean;
+}
+
+export function AuditNoteField({ isOnlyAudited = false, note }: AuditNoteProps): JSX.Element {
+  return <NoteField note={note} hint={TEXT.value[isOnlyAudited ? 'auditedNote' : 'note']} />;
 }
 
 interface ConflictProps {

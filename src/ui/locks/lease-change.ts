@@ -110,11 +110,11 @@ export function requestOf(
     case 'grant':
       return LEASES.grant(ttl, { note });
     case 'renew':
-      return LEASES.keepAlive(change.lease.id);
+      return LEASES.keepAlive(change.lease.id, { note });
     case 'end':
       return LEASES.revoke(change.lease.id, { note });
     case 'acquire':
-      return LOCKS.acquire(change.name, ttl);
+      return LOCKS.acquire(change.name, ttl, { note });
     case 'release':
       // Pass the fencing token that the user saw, so we never release a newer holder's lock.
       return LOCKS.release({ name: change.lock.name, number: change.lock.fence }, { note });

@@ -97,7 +97,8 @@ function LeaseDialog({ change, onClose, onDone }: LeaseDialogProps): JSX.Element
       >
         {(type === 'grant' || type === 'acquire') && <TtlField ttl={ttl} isRequired isFirst />}
         <p>{effect}</p>
-        {type === 'grant' && <AuditNoteField note={note} />}
+        {(type === 'grant' || type === 'renew') && <AuditNoteField note={note} />}
+        {type === 'acquire' && <AuditNoteField note={note} isOnlyAudited />}
         {isEnding && <NoteField note={note} hint={TEXT.value.note} />}
       </ChangeForm>
     </Dialog>

@@ -8,7 +8,9 @@ import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
 import { useAction } from '../kit/action.ts';
 import { ChangeForm } from '../kit/change-form.tsx';
+import { AuditNoteField } from '../kit/checked-change.tsx';
 import { send } from '../kit/connection.ts';
+import { noteOf } from '../kit/note-field.tsx';
 import { DryRunReport } from './change-report.tsx';
 import { CHANGE_TEXT } from './change-texts.ts';
 import {
@@ -86,13 +88,14 @@ export function ChangeDialog({ change, onClose, onDone, status }: ChangeDialogPr
   const { effect, title } = CHANGE_TEXT.value[type](replica);
   const action = useAction();
   const entered = useSignal(suggestionFor(change, status));
+  const note = useSignal('');
   const checked = useSignal<Checked | undefined>(undefined);
   // A dry run is valid only for the exact input and the members that it checked.
   const last = checked.value?.of === entered.value ? checked.value : undefined;
   const changed = last === undefined || action.isBusy ? undefined : changedSince(last, status);
   const report = changed === undefined ? last?.report : undefined;
-  const request = requestOf(change, entered.value, false);
-  const dryRun = requestOf(change, entered.value, true);
+  const request = requestOf(change, entered.value, { dryRun: false, note: noteOf(note.value) });
+  const dryRun = requestOf(change, entered.value, { dryRun: true });
 
   async function check(sent: ChangeCall): Promise<void> {
     const of = entered.peek();
@@ -126,6 +129,7 @@ export function ChangeDialog({ change, onClose, onDone, status }: ChangeDialogPr
         <p>{effect}</p>
         {isLeaving && replica === status.replica && <p class="notice warn">{TEXT.value.own}</p>}
         <Fields change={change} entered={entered} />
+        <AuditNoteField note={note} isOnlyAudited />
         <div aria-live="polite">
           {report !== undefined && <DryRunReport report={report} />}
           {changed !== undefined && <p class="notice warn">{TEXT.value.outdated[changed]}</p>}

@@ -1,6 +1,7 @@
 /** Membership, leader and quorum changes, and the API request for each. */
 import type { Call } from '../../client/routes/call.ts';
 import {
+  type ChangeOptions,
   type ChangeReport,
   CLUSTER,
   type ClusterStatus,
@@ -104,7 +105,7 @@ export type ChangeCall = Call<ChangeReport | LeaderMoved>;
 export function requestOf(
   { replica, type }: Change,
   entered: Entered,
-  dryRun: boolean,
+  options: ChangeOptions,
 ): ChangeCall {
   const { clientUrl, isVoter, peerUrl } = entered;
   // An invalid field keeps the form from being sent.
@@ -112,27 +113,27 @@ export function requestOf(
   const newcomer = { id: number('id'), peerUrl, clientUrl };
   switch (type) {
     case 'add':
-      return CLUSTER.memberAdd({ ...newcomer, role: isVoter ? 'voter' : 'nonVoting' }, { dryRun });
+      return CLUSTER.memberAdd({ ...newcomer, role: isVoter ? 'voter' : 'nonVoting' }, options);
     case 'replace':
-      return CLUSTER.memberReplace(replica, newcomer, { dryRun });
+      return CLUSTER.memberReplace(replica, newcomer, options);
     case 'move':
-      return CLUSTER.memberUpdate(replica, { peerUrl, clientUrl }, { dryRun });
+      return CLUSTER.memberUpdate(replica, { peerUrl, clientUrl }, options);
     case 'promote':
-      return CLUSTER.memberPromote(replica, { dryRun });
+      return CLUSTER.memberPromote(replica, options);
     case 'priority':
-      return CLUSTER.setPriority(replica, number('priority'), { dryRun });
+      return CLUSTER.setPriority(replica, number('priority'), options);
     case 'leaseOn':
-      return CLUSTER.setReadLease(replica, { lengthMs: number('lengthMs'), dryRun });
+      return CLUSTER.setReadLease(replica, { lengthMs: number('lengthMs'), ...options });
     case 'leaseOff':
-      return CLUSTER.removeReadLease(replica, { dryRun });
+      return CLUSTER.removeReadLease(replica, options);
     case 'remove':
-      return CLUSTER.memberRemove(replica, { dryRun });
+      return CLUSTER.memberRemove(replica, options);
     case 'lead':
-      return CLUSTER.moveLeader(replica, { dryRun });
+      return CLUSTER.moveLeader(replica, options);
     case 'quorums':
-      return CLUSTER.setQuorums({ phase1: number('phase1'), phase2: number('phase2') }, { dryRun });
+      return CLUSTER.setQuorums({ phase1: number('phase1'), phase2: number('phase2') }, options);
     case 'level':
-      return CLUSTER.finishUpgrade({ dryRun });
+      return CLUSTER.finishUpgrade(options);
     default:
       return unreachable(type);
   }

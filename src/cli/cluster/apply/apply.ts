@@ -21,6 +21,7 @@ export async function apply({ args, options, session }: Call<ApplyOptions>): Pro
   const result = await applyMembers(session.client.cluster, declared, {
     waitMs,
     dryRun,
+    note: session.options.note,
     log: (line) => out.note(line),
     confirm: (ids) =>
       session.confirm(`Remove replica ${ids.join(', ')} from the cluster?`, options),

@@ -24,6 +24,8 @@ export interface ReconcileOptions {
   /** How long to keep trying, in all. */
   readonly waitMs: number;
   readonly dryRun?: boolean | undefined;
+  /** Goes with each step into the audit log. */
+  readonly note?: string | undefined;
   /** Gets a line for each finished step, each warning and each new reason to wait. */
   readonly log: (line: string) => void;
   /** Called before any change of a plan that removes members. It throws to decline. */
@@ -243,7 +245,7 @@ class Reconciliation {
   async #take(step: Step, isLast: boolean): Promise<void> {
     if (this.#latest?.leader === null) throw new NotYet('no replica leads');
     try {
-      const report = await sendStep(this.#cluster, step, {});
+      const report = await sendStep(this.#cluster, step, { note: this.#options.note });
       this.#finish(step);
       // A transfer can only warn of the priority of the member that leaves next.
       if (step.type === 'lead') return;
