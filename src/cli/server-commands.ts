@@ -75,20 +75,20 @@ function addDev(program: StrictCommand, calledAs: CalledAs): void {
         source === undefined
           ? undefined
           : (await import('./backup/restore.ts')).rehearsal(source, options);
-      await noteContext();
+      const { LOCAL, readContexts } = await import('./contexts.ts');
+      const { current } = readContexts(process.env);
       const { runCluster } = await import('../dev/cluster.ts');
       const { noteRunningDev } = await import('./running-dev.ts');
-      await runCluster({ ...flags, restore }, dev.settingSources, calledAs, noteRunningDev);
+      await runCluster({ ...flags, restore }, dev.settingSources, calledAs, (hasDefaultPorts) => {
+        noteRunningDev();
+        if (current === LOCAL) return;
+        const advice = hasDefaultPorts
+          ? `To send commands to this cluster:  synod context use ${LOCAL}`
+          : 'To send commands to this cluster, set SYNOD_ENDPOINTS as shown below.';
+        process.stderr.write(`The current context is "${current}". ${advice}\n`);
+      });
     },
   );
-}
-
-async function noteContext(): Promise<void> {
-  const { LOCAL, readContexts } = await import('./contexts.ts');
-  const { current } = readContexts(process.env);
-  if (current === LOCAL) return;
-  const advice = `To send commands to this cluster:  synod context use ${LOCAL}`;
-  process.stderr.write(`The current context is "${current}". ${advice}\n`);
 }
 
 function addServe(program: StrictCommand): void {

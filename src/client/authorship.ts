@@ -25,6 +25,9 @@ export interface LockClaim {
   readonly process?: string | undefined;
 }
 
+/** The server's limit, which the client cannot import. A test holds the two together. */
+export const MAX_NOTE_BYTES = 1024;
+
 export interface NoteOptions {
   /** Why the write is made, in up to 1,024 bytes. It goes to the history or the audit log. */
   readonly note?: string | undefined;

@@ -26,7 +26,7 @@ export class Holding implements Holder {
   readonly lease: string;
   readonly #ended = new AbortController();
   readonly #renewal: Renewal;
-  readonly #sendRelease: () => Promise<unknown>;
+  readonly #sendRelease: (note: string | undefined) => Promise<unknown>;
   readonly #unregister: () => void;
   /** Aborts when the callback passed to `run` has finished. */
   #working: AbortController | undefined;
@@ -40,7 +40,7 @@ export class Holding implements Holder {
   constructor(requests: Requests, options: HoldingOptions) {
     const { keepAlive, lease, release } = options;
     this.lease = lease;
-    this.#sendRelease = () => requests.ask(release);
+    this.#sendRelease = (note) => requests.ask({ ...release, query: { ...release.query, note } });
     this.#renewal = new Renewal({
       ...options,
       renew: async (call) => (await requests.ask({ ...keepAlive, ...call })).sentAtMs,
@@ -86,14 +86,14 @@ export class Holding implements Holder {
     this.#earlierRelease = request.catch(() => undefined);
   }
 
-  release(): Promise<void> {
+  release(note?: string): Promise<void> {
     this.notify('released');
-    return (this.#released ??= this.#release());
+    return (this.#released ??= this.#release(note));
   }
 
   /** Releases, but stops waiting after `RELEASE_MS`, since the lease expires by itself. */
-  dispose(): Promise<void> {
-    return (this.#disposed ??= briefly(this.release().catch(unlessUnreachable)));
+  dispose(note?: string): Promise<void> {
+    return (this.#disposed ??= briefly(this.release(note).catch(unlessUnreachable)));
   }
 
   /** Runs `work`, then releases the lock. On success, the lock's abort signal does not fire. */
@@ -120,13 +120,13 @@ export class Holding implements Holder {
     await (this.#released === undefined ? this.#renewal.stop() : this.dispose());
   }
 
-  async #release(): Promise<void> {
+  async #release(note?: string): Promise<void> {
     this.#working?.abort();
     try {
       await this.#renewal.stop();
       this.#renewal.signal.throwIfAborted();
       await this.#earlierRelease;
-      await this.#sendRelease();
+      await this.#sendRelease(note);
     } finally {
       this.#unregister();
     }

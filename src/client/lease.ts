@@ -1,7 +1,8 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 /** Leases and locks, which renew automatically until released and signal when they are lost. */
-import { kind, type Kinds, NAME, NUMBER, TEXT } from './arguments.ts';
-import type { NoteOptions } from './authorship.ts';
+import { checkOptions, kind, type Kinds, NAME, NUMBER, TEXT } from './arguments.ts';
+import { MAX_NOTE_BYTES, type NoteOptions } from './authorship.ts';
+import { bytesOf } from './bytes.ts';
 import { pause } from './cutoff.ts';
 import { LeaseLost, LockHeld } from './errors.ts';
 import { Holding, type HoldingOptions } from './holding.ts';
@@ -47,6 +48,12 @@ export const LOCK: Kinds<LockOptions> = {
   ...CALL,
 };
 
+/** For a note that is sent later, when the server's refusal would do harm. */
+export const CHECKED_NOTE = kind(
+  `a text of 1 to ${MAX_NOTE_BYTES} bytes`,
+  (note) => typeof note === 'string' && note !== '' && bytesOf(note).length <= MAX_NOTE_BYTES,
+);
+
 const TTL_MS = 10_000;
 const LONGEST_GRACE_MS = 5_000;
 /** Maximum time that one request waits for a lock, kept below the idle timeout of most proxies. */
@@ -63,6 +70,11 @@ class Held implements AsyncDisposable {
   /** The signal, for a part of the client, which has no work that `close` must wait for. */
   static endOf(held: Held): AbortSignal {
     return held.#holding.signal;
+  }
+
+  /** Releases as `await using` does, for a part of the client that has a note. */
+  static dispose(held: Held, note: string | undefined): Promise<void> {
+    return held.#holding.dispose(note);
   }
 
   /**
@@ -88,8 +100,8 @@ class Held implements AsyncDisposable {
    * await lease.release();
    * console.log(await store.get('workers/7')); // undefined
    */
-  release(): Promise<void> {
-    return this.#holding.release();
+  async release(options: NoteOptions = {}): Promise<void> {
+    await this.#holding.release(releaseNote(options));
   }
 
   /** Releases for `await using`. If no replica responds, the lease expires after `ttlMs`. */
@@ -144,6 +156,11 @@ export class Lock extends Held {
   get expiresInMs(): number {
     return this.#holding.expiresInMs;
   }
+}
+
+export function releaseNote(options: NoteOptions): string | undefined {
+  checkOptions('release', options, { note: CHECKED_NOTE });
+  return options.note;
 }
 
 export function defaultGraceMs(ttlMs: number): number {

@@ -7,6 +7,7 @@ import type { Item } from './item.ts';
 export interface Content {
   readonly body: string | Uint8Array;
   readonly contentType: string | undefined;
+  readonly note?: string | undefined;
   /** Counts the calls of `set` up to the one that gave this content. */
   readonly serial: number;
 }

@@ -6,6 +6,7 @@
  * and conditional on what was read.
  */
 import { checkOptions, FUNCTION, type Kinds, NUMBER, TEXT } from './arguments.ts';
+import type { NoteOptions } from './authorship.ts';
 import { asError, notify } from './callbacks.ts';
 import { Cutoff, pause } from './cutoff.ts';
 import { durationMs } from './duration.ts';
@@ -21,7 +22,7 @@ import { RELEASE_MS } from './holding.ts';
 import { Item } from './item.ts';
 import { objectOf } from './json.ts';
 import { KeySpace } from './key-space.ts';
-import { grantLease, Lease, type LeaseOptions } from './lease.ts';
+import { CHECKED_NOTE, grantLease, Lease, type LeaseOptions, releaseNote } from './lease.ts';
 import { type Key, Keyed, keyField } from './names.ts';
 import { CALL, FLAG, type ConditionOptions, TIME } from './options.ts';
 import { type Content, hasBody, RegisteredValue } from './registered-value.ts';
@@ -74,7 +75,7 @@ export const REGISTER: Kinds<RegisterOptions> = {
   ttlMs: NUMBER,
   waitMs: TIME,
   contentType: TEXT,
-  note: TEXT,
+  note: CHECKED_NOTE,
   takeOver: FLAG,
   onLost: FUNCTION,
   onRestored: FUNCTION,
@@ -173,7 +174,8 @@ export class Registration<Value = unknown> implements AsyncDisposable {
   ) {
     this.#requests = requests;
     this.#entry = entry;
-    this.#value = new RegisteredValue({ body, contentType: options.contentType, serial: 0 });
+    const { contentType, note } = options;
+    this.#value = new RegisteredValue({ body, contentType, note, serial: 0 });
     this.#options = options;
     this.#life = new Cutoff(requests.closing);
   }
@@ -197,9 +199,9 @@ export class Registration<Value = unknown> implements AsyncDisposable {
    * await me.set('draining');
    * console.log((await store.get('api/7'))?.text); // draining
    */
-  async set(value: Value, options: CallOptions = {}): Promise<void> {
-    checkOptions('set', options, CALL);
-    const { signal, timeoutMs = this.#requests.timeoutMs } = options;
+  async set(value: Value, options: CallOptions & NoteOptions = {}): Promise<void> {
+    checkOptions('set', options, { note: CHECKED_NOTE, ...CALL });
+    const { note, signal, timeoutMs = this.#requests.timeoutMs } = options;
     const encoded = Promise.all([this.#entry.encode('set', value), this.#encoded]);
     this.#encoded = Promise.allSettled([encoded, this.#encoded]).then(() => undefined);
     const [body] = await encoded;
@@ -214,7 +216,7 @@ export class Registration<Value = unknown> implements AsyncDisposable {
     throwIfEnded([signal], 'not_applied');
     this.#idle.abort();
     const { contentType } = this.#options;
-    await this.#value.set({ body, contentType }, timeoutMs, signal, this.#life.signal);
+    await this.#value.set({ body, contentType, note }, timeoutMs, signal, this.#life.signal);
   }
 
   /**
@@ -225,25 +227,26 @@ export class Registration<Value = unknown> implements AsyncDisposable {
    * await me.release();
    * console.log(await store.get('api/7')); // undefined
    */
-  release(): Promise<void> {
-    return (this.#released ??= this.#release());
+  async release(options: NoteOptions = {}): Promise<void> {
+    const note = releaseNote(options);
+    await (this.#released ??= this.#release(note));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.release();
   }
 
-  async #release(): Promise<void> {
+  async #release(note: string | undefined): Promise<void> {
     this.#life.end();
     const [known, id] = [registrationsOf.get(this.#requests), keyId(this.#entry.key)];
     if (known?.get(id) === this) known.delete(id);
     await this.#kept;
     const former = this.#own?.lease === this.#lease?.id ? undefined : this.#own?.lease;
     await Promise.allSettled([
-      this.#lease?.[Symbol.asyncDispose](),
+      this.#lease && Lease.dispose(this.#lease, note),
       former === undefined
         ? undefined
-        : this.#requests.ask(LEASES.revoke(former, { timeoutMs: RELEASE_MS })),
+        : this.#requests.ask(LEASES.revoke(former, { note, timeoutMs: RELEASE_MS })),
     ]);
   }
 
@@ -353,8 +356,7 @@ export class Registration<Value = unknown> implements AsyncDisposable {
   }
 
   async #write(content: Content, lease: Lease, call: ConditionOptions): Promise<void> {
-    const { body, contentType } = content;
-    const { note } = this.#options;
+    const { body, contentType, note } = content;
     this.#sent = [...this.#sent, { content, lease: lease.id }].slice(-REMEMBERED_WRITES);
     try {
       const put = KV.put(this.#entry.key, body, { contentType, lease: lease.id, note, ...call });

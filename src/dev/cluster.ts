@@ -19,7 +19,12 @@ import {
 import { greetingOf } from './local-cluster/greeting.ts';
 import { Launcher, type LauncherEvents } from './local-cluster/launcher.ts';
 import { logView } from './local-cluster/log-view.ts';
-import { type ClusterFlags, clusterOptions, shapeFor } from './local-cluster/options.ts';
+import {
+  type ClusterFlags,
+  clusterOptions,
+  DEFAULT_PORT,
+  shapeFor,
+} from './local-cluster/options.ts';
 import { endOrphans } from './local-cluster/orphans.ts';
 import { portsInUse } from './local-cluster/ports-in-use.ts';
 import { restoreInto } from './local-cluster/restored-cluster.ts';
@@ -57,7 +62,7 @@ export async function runCluster(
   flags: ClusterFlags,
   settings: ConfigSources,
   calledAs: CalledAs,
-  onStart: () => void,
+  onStart: (hasDefaultPorts: boolean) => void,
 ): Promise<void> {
   const options = clusterOptions(flags, settings, calledAs);
   const { folder, fresh = false } = options;
@@ -101,7 +106,7 @@ export async function runCluster(
   }
   report(`${shape.replicas} ${shape.replicas === 1 ? 'replica' : 'replicas'}, data in ${folder}`);
   launcher.start();
-  onStart();
+  onStart(shape.port === DEFAULT_PORT);
   const isReady = await launcher.becomeReady(READY_MS);
   // For the demo, which starts this with an IPC channel. If it has ended, nobody needs to know.
   process.send?.({ isReady }, () => undefined);

@@ -112,7 +112,7 @@ function exchangeOf(arrived: Arrived, caller: Caller, secret?: string): HttpExch
     if (routing.route === undefined) throw routing.problem;
     const { route, target } = routing;
     checkLoad(context, route);
-    const mayHaveNote = target.query !== undefined;
+    const mayHaveNote = target.query !== undefined && 'note' in route.spec.query;
     const isGuarded = isAudited(caller, route, mayHaveNote) || caller.hasCredentials;
     const admitted = { context, request, response, headers, route, target, caller };
     return isGuarded ? new GuardedExchange(admitted) : new HttpExchange(admitted);

@@ -90,7 +90,8 @@ export async function logFormat(
     // Escape before formatting: afterwards, injected codes would look like our own colours.
     return (line) => pretty(JSON.parse(line, asText));
   }
-  return isTerminal ? onTerminal : (line) => line;
+  // A file or the journal may be printed on a terminal later.
+  return onTerminal;
 }
 
 /** pino begins each line with its level, from `{"level":10` for trace to `{"level":60` for fatal. */

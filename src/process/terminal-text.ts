@@ -19,6 +19,8 @@ export function printable(text: string): string {
 
 /** Escapes control characters, except line breaks and tabs. */
 export function onTerminal(text: string): string {
+  // Every line of the log passes here.
+  if (!/[^\n -~]/.test(text)) return text;
   const parts = text.split(LAYOUT);
   return parts.map((part, at) => (at % 2 === 0 ? printable(part) : part)).join('');
 }

@@ -200,6 +200,7 @@ describe('the log on the screen', () => {
       '11:59:58 replica 2  leads in ballot 3.2 (a quorum promised)',
     );
     expect(view.ofReplica(2, JSON.stringify({ ...line, slot: 7 }))).toMatch(/promised\) slot=7$/);
+    expect(view.ofReplica(2, JSON.stringify({ ...line, note: 'a b=c' }))).toMatch(/note="a b=c"$/);
   });
 
   test('shows other lines unchanged, except for control characters', () => {

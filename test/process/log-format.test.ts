@@ -19,9 +19,9 @@ test('the stack of an error keeps its lines, and nothing else', async () => {
   expect(stripVTControlCharacters(shown)).toMatch(/^[ -~\n]+\n +at f\n[ -~\n]*$/);
 });
 
-test('JSON keeps its meaning on a terminal, and its bytes elsewhere', async () => {
+test('JSON is escaped without changing its meaning, on a terminal and in a file', async () => {
   const shown = (await logFormat('json', true))(LINE);
   expect(shown).toMatch(/^[ -~]+\n$/);
   expect(JSON.parse(shown)).toEqual(ENTRY);
-  expect((await logFormat('auto', false))(LINE)).toBe(LINE);
+  expect((await logFormat('auto', false))(LINE)).toBe(shown);
 });

@@ -274,6 +274,18 @@ test('a lock has its note in the audit log, beside its process', async () => {
   });
 });
 
+test('--curl prints the transfer with its note, and never the read that picks a leader', async () => {
+  const transfer = ['leader', 'transfer', '--note', 'reboot', '--curl'];
+  expect(await admin.run(transfer)).toMatchObject({ status: 2, stdout: '' });
+  expect(await admin.output(...transfer, '1')).toContain('/v1/cluster/leader?note=reboot');
+});
+
+test('the log escapes what a terminal would obey, also in a file', async () => {
+  const note = 'red\u009B31m\u202E';
+  await store.maintenance.setLogLevel('info', { note });
+  await expect.poll(() => cluster.replica(1).wholeLog()).toContain('"red\\u009b31m\\u202e"');
+});
+
 test('the keys of elect and register have their notes', async () => {
   await admin.output('elect', 'kept/leader', '--note', 'elected', '--', 'true');
   const registered = admin.start(['register', 'kept/web', 'here', '--note', 'registered']);

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../src/dev/processes/wait.ts';
-import { freeBasePort } from './launcher.ts';
+import { freeBasePort, makeFolder } from './launcher.ts';
 import { type Running, SynodCommand } from './synod-command.ts';
 
 const LIMIT_MS = 30_000;
@@ -96,6 +96,18 @@ test('a new cluster starts from its backup', async () => {
   expect(await run('get', 'greeting')).toMatchObject({ stdout: 'hello 世界' });
   expect((await run('status')).stderr).toContain('3 of 3 voters answer');
   await stop(restored);
+});
+
+test('on other ports, it does not advise the context "local"', async () => {
+  const folder = path.dirname(makeFolder());
+  const synod = new SynodCommand([], { XDG_CONFIG_HOME: folder });
+  const port = await freeBasePort();
+  await synod.output('context', 'add', 'prod', '--endpoints', `http://127.0.0.1:${port + 90}`);
+  const dev = synod.start(['dev', '--replicas', '1', '--port', String(port)], { cwd: folder });
+  await dev.printed('export SYNOD_ENDPOINTS=');
+  await dev.printed('The current context is "prod". To send commands to this cluster, set');
+  expect(dev.hasPrinted('context use local')).toBe(false);
+  await stop(dev);
 });
 
 test('the programs for servers take the options of their npm scripts', async () => {

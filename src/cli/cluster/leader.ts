@@ -2,7 +2,7 @@
 import type { ClusterStatus } from '../../client/routes/cluster.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWhole } from '../durations.ts';
-import { CommandError, EXIT } from '../../process/exit-status.ts';
+import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { MAX_LAG, viewCluster } from './cluster-view.ts';
 import { type ChangeOptions, change } from './membership-change.ts';
 
@@ -16,6 +16,8 @@ export async function leader({ session }: Call<object>): Promise<void> {
 }
 
 export async function transfer({ args, options, session }: Call<ChangeOptions>): Promise<void> {
+  if (args[0] === undefined && session.isCurl)
+    throw new UsageError('--curl requires the id of the new leader');
   const to =
     args[0] === undefined
       ? successorIn(await viewCluster(session))

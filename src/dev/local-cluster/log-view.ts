@@ -46,8 +46,9 @@ export function logView(colours: boolean, now: () => Date = () => new Date()): L
   };
 }
 
+/** Quotes a text with spaces, so that a user's note cannot pass for further fields. */
 function show(value: unknown): string {
-  return typeof value === 'string' ? value : JSON.stringify(value);
+  return typeof value === 'string' && !/[\s"]/.test(value) ? value : JSON.stringify(value);
 }
 
 function parseJson(line: string): unknown {

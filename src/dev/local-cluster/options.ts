@@ -8,7 +8,7 @@ import type { Restore } from './restored-cluster.ts';
 import { SETTINGS, type SharedSettings, sharedSettingsOf } from './shared-settings.ts';
 
 const DEFAULT_REPLICAS = 3;
-const DEFAULT_PORT = 7600;
+export const DEFAULT_PORT = 7600;
 
 /** The flags of `synod dev`, before defaults are applied. */
 export interface ClusterFlags {

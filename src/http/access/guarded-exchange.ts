@@ -8,18 +8,20 @@ import type { Caching } from '../context.ts';
 import { type Admitted, HttpExchange } from '../exchange.ts';
 import { textOf } from '../keys/authors.ts';
 import type { Problem } from '../problem.ts';
-import { AUDIT_NOTE } from '../request/note.ts';
 import type { Route } from '../route-spec.ts';
 import { denied, isRefusedAccess } from './refusals.ts';
 import { isAllowed, isPublic, namesInTarget } from './route-rule.ts';
 
+/** The history keeps the notes of these routes. */
+const KEY_TAGS: ReadonlySet<string> = new Set(['Keys', 'Lists', 'Transactions']);
+
 /**
  * Whether to audit the request. Changes to access control are audited even while it is off, because
- * they determine who has access once it is turned on. So is a change whose note would be lost.
+ * they determine who has access once it is turned on. So is a note that no history keeps.
  */
 export function isAudited(caller: Caller, { spec }: Route, hasNote: boolean): boolean {
   if (caller.isAudited || spec.access === 'writeAccess') return true;
-  return hasNote && spec.query['note'] === AUDIT_NOTE;
+  return hasNote && !KEY_TAGS.has(spec.tag);
 }
 
 export class GuardedExchange extends HttpExchange {

@@ -21,7 +21,7 @@ import type { HttpExchange } from '../exchange.ts';
 import { notDone, unknownOutcome } from '../response/outcome.ts';
 import { Problem, problemOf } from '../problem.ts';
 import { expectNoBody, readJson } from '../request/body.ts';
-import { AUDIT_NOTE } from '../request/note.ts';
+import { NOTE } from '../request/note.ts';
 import { parseWhole } from '../request/numbers-and-durations.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { DRY_RUN, parseQuery } from '../request/query.ts';
@@ -80,7 +80,7 @@ const reportContent = { 'application/json': { type: 'json', schema: changeReport
 const change = {
   tag: 'Cluster',
   access: 'writeCluster',
-  query: { dryRun: DRY_RUN, note: AUDIT_NOTE },
+  query: { dryRun: DRY_RUN, note: NOTE },
   headers: ['Prefer'],
 } as const;
 

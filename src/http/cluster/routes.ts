@@ -19,7 +19,7 @@ import { notDone } from '../response/outcome.ts';
 import { Problem, problemOf } from '../problem.ts';
 import { expectNoBody, expectNoInput, readJson } from '../request/body.ts';
 import { readLatest } from '../request/consistency.ts';
-import { AUDIT_NOTE } from '../request/note.ts';
+import { NOTE } from '../request/note.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { DRY_RUN, parseQuery, WRITE_PARAMETERS } from '../request/query.ts';
 import {
@@ -116,7 +116,7 @@ const TRANSFER = {
   summary: 'Transfer leadership',
   description: 'Makes another voter the leader, once it has caught up.',
   access: 'writeCluster',
-  query: { dryRun: DRY_RUN, note: AUDIT_NOTE },
+  query: { dryRun: DRY_RUN, note: NOTE },
   headers: ['Prefer'],
   body: { type: 'json', schema: transferLeadershipSchema, limit: 'jsonBytes' },
   responses: {

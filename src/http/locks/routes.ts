@@ -24,7 +24,6 @@ import {
   readWith,
 } from '../request/consistency.ts';
 import { jsonBytesField } from '../request/key-encoding.ts';
-import { AUDIT_NOTE } from '../request/note.ts';
 import { formatDuration } from '../request/numbers-and-durations.ts';
 import { prefersToStayQueued, redirectsToLeader } from '../request/prefer-header.ts';
 import { parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
@@ -83,7 +82,7 @@ const ACQUIRE = {
     'in the order in which they asked for it.',
   access: 'useLock',
   pathParameter: LOCK_IN_PATH,
-  query: { ...WRITE_PARAMETERS, note: AUDIT_NOTE },
+  query: WRITE_PARAMETERS,
   headers: [...WRITE_HEADERS, 'Synod-Process'],
   body: { type: 'json', schema: acquireLockSchema, limit: 'jsonBytes' },
   responses: {

@@ -5,13 +5,7 @@ import { isUtf8Bytes } from './key-encoding.ts';
 
 export const NOTE = {
   type: 'bytes',
-  description: `Why this write is made, in 1 to ${MAX_NOTE_BYTES} bytes of text. The history and the audit log keep it.`,
-} as const satisfies Parameter;
-
-/** For changes whose note has no place in the replicated log. */
-export const AUDIT_NOTE = {
-  type: 'bytes',
-  description: `Why this change is made, in 1 to ${MAX_NOTE_BYTES} bytes of text. The audit log keeps it, also while access control is off.`,
+  description: `Why this write is made, in 1 to ${MAX_NOTE_BYTES} bytes of text. It goes to the history or the audit log.`,
 } as const satisfies Parameter;
 
 /** What is wrong with a note, given in UTF-8 as a byte string. */

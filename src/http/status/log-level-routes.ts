@@ -3,7 +3,7 @@ import type { FastifyInstance } from 'fastify';
 import { whileAllowed } from '../access/further-rights.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { expectNoInput, readJson } from '../request/body.ts';
-import { AUDIT_NOTE } from '../request/note.ts';
+import { NOTE } from '../request/note.ts';
 import { parseQuery } from '../request/query.ts';
 import { noteIn } from '../request/write.ts';
 import {
@@ -48,7 +48,7 @@ const CHANGE = {
   description:
     'For this replica alone, until it restarts or gets SIGHUP. The audit is logged at any level.',
   access: 'writeCluster',
-  query: { note: AUDIT_NOTE },
+  query: { note: NOTE },
   headers: [],
   body: { type: 'json', schema: setLogLevelSchema, limit: 'jsonBytes' },
   responses,

@@ -1,11 +1,9 @@
 /** An optional input for the reason of a write, which the history keeps with the revision. */
 import type { Signal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { MAX_NOTE_BYTES } from '../../client/authorship.ts';
 import { Field } from '../app/field.tsx';
 import { texts } from '../app/language.ts';
-
-/** The server's limit, which the web UI cannot import. A browser test holds the two together. */
-const MAX_NOTE_BYTES = 1024;
 
 const TEXT = texts(
   {
