@@ -71,7 +71,8 @@ export function write(
     });
   exchange.willChange(operation, wanted.note, process);
   if (!caller.has(right)) return recheckRights();
-  const denial = caller.admitWrite(operation, context.replica.store, wanted.note);
+  const remarks = (wanted.note ?? '') + (process ?? '');
+  const denial = caller.admitWrite(operation, context.replica.store, remarks);
   if (denial !== undefined) return exchange.refuse(denied(denial));
   const owner = by ?? caller.sentToken;
   const idempotency =

@@ -202,6 +202,19 @@ describe('a note', () => {
     expect((await ask('team', 'POST', '/v1/txn', undo)).status).toBe(200);
   });
 
+  test.each([
+    ['note', `?note=${'x'.repeat(256)}`, {}],
+    ['process', '', { 'Synod-Process': 'x'.repeat(256) }],
+  ])("counts against that rate as a lock's %s", async (_, query, headers) => {
+    const rules = [
+      { allow: 'write', keys: 'a/' },
+      { allow: 'write', locks: '' },
+    ] as const;
+    await order(http.replica, { type: 'tokenChange', name: 'team', rules, bytesPerSecond: 20 });
+    const taken = await ask('team', 'POST', `/v1/locks/j${query}`, { ttl: '1h' }, headers);
+    expect([taken.status, (await write(['a/1'], undefined, 'team')).status]).toEqual([201, 429]);
+  });
+
   test('is written once by a request that is retried', async () => {
     const key = { 'Idempotency-Key': '"once"' };
     const first = await write(['a/1'], 'once', 'team', key);
