@@ -15,7 +15,7 @@
 # With --restore, it replaces the replica's data by what `synod init --restore` put in the folder.
 # After a power cut at any point, the old or the new version starts: run it again to complete it.
 set -eu
-script_version=0.9.0
+script_version=0.10.0
 # Make installed files readable by the service, and restore directories that sudo may drop from PATH.
 umask 022
 PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/sbin

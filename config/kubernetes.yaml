@@ -125,7 +125,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: synod
-          image: registry.example/synod:0.9.0
+          image: registry.example/synod:0.10.0
           env:
             - name: SYNOD_CONFIG
               value: /etc/synod/config/config.json

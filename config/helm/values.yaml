@@ -12,8 +12,8 @@ nameOverride: ''
 fullnameOverride: ''
 
 # Required: the image that you have built, of the chart's version. Write it in either way:
-#   image: registry.example/synod:0.9.0
-#   image: { repository: registry.example/synod, tag: 0.9.0 }
+#   image: registry.example/synod:0.10.0
+#   image: { repository: registry.example/synod, tag: 0.10.0 }
 # The tag defaults to the chart's version, and a `digest` may follow it.
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []

@@ -2,13 +2,14 @@
  * Which cluster level (paxos/cluster-level.ts) a replica supports. It follows from the version,
  * which every status message and probe response contains.
  */
-import { FIRST_LEVEL, type Level, OLDEST_SERVED_LEVEL } from '../paxos/cluster-level.ts';
+import { FIRST_LEVEL, type Level } from '../paxos/cluster-level.ts';
 import { assert } from '../runtime/assert.ts';
 
 /** The first version that supports each cluster level, newest first. */
 const KNOWN_SINCE: readonly { readonly level: Level; readonly since: readonly number[] }[] = [
+  { level: 10, since: [0, 10, 0] },
   { level: 9, since: [0, 9, 0] },
-  { level: OLDEST_SERVED_LEVEL, since: [0, 8, 0] },
+  { level: 8, since: [0, 8, 0] },
 ];
 
 /** The highest cluster level that a version supports. An older or unknown one gets the first. */
