@@ -77,17 +77,16 @@ check_configuration() {
 }
 
 # Runs "synod upgrade check" of the new version on the members that the installed configuration names.
-# check_configuration has already asked for listen.client.open, if that is needed.
 check_upgrade() {
   urls=$(grep -oE '"clientUrl" *: *"[^"]*' /etc/synod/config.json | sed 's/.*"//' | paste -sd ,)
-  (cd /etc/synod && "$synod" upgrade check --open --endpoints "$urls" --token-file admin-token \
+  (cd /etc/synod && "$synod" upgrade check --endpoints "$urls" --token-file admin-token \
     --cacert ca.crt --cert replica.crt --key replica.key)
 }
 
 refuse_rolling_upgrade() {
   fail "nothing was changed: $1
   With a pause: run \"sudo systemctl stop synod\" on every machine. Then run this script on each, one after the other.
-  Without a pause: install the file of 0.8.0 on one machine after the other, and run \"synod upgrade finish --yes\". Once \"synod health\" warns of no migration, run this script again."
+  Without a pause: upgrade by way of each release up to 0.9.0 with its own script, and run \"synod upgrade finish --yes\" after each. Then run this script again."
 }
 
 # Makes $2 a link to $1, in one step.
@@ -400,15 +399,15 @@ check_configuration "$checked" ||
   grep -qs '^SYNOD_DATA_DIR=' /etc/synod/replica.env ||
   fail "the data is in $used, so with the new dataDir the replica would start empty. Nothing was changed: set dataDir back. To use another disk, mount it at /var/lib/synod"
 version=$("$synod" version)
-! is_older "$version" 0.8.0 ||
+! is_older "$version" 0.9.0 ||
   fail "this script cannot install version $version, so nothing was changed: use the config/install.sh of that version"
 installed=$({ /usr/local/bin/synod version || synod version; } 2> /dev/null || true)
-if [ $restore = no ] && [ -s /etc/synod/config.json ] && ! is_older "$version" 0.9.0; then
+if [ $restore = no ] && [ -s /etc/synod/config.json ]; then
   said=$(check_upgrade 2>&1) || {
     status=$?
     said=$(printf '%s\n' "$said" | sed -n 's/^synod: //p' | tail -n 1)
     [ $status != 8 ] || refuse_rolling_upgrade "$said."
-    if is_older "$installed" 0.9.0 && systemctl is-active --quiet synod; then
+    if is_older "$installed" 0.10.0 && systemctl is-active --quiet synod; then
       refuse_rolling_upgrade "the running replica may be too old for a rolling upgrade, and asking it has failed: $said."
     fi
   }

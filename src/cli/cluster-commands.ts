@@ -377,7 +377,7 @@ function addUpgradeCommands(program: StrictCommand): void {
     usage: 'check',
     summary: 'exit with 8 if this version cannot upgrade the cluster without a pause',
     examples: [['upgrade check', "with the new version's command"]],
-  }).option('--open', 'you will set listen.client.open where access control is off');
+  });
   runs(check, async () => (await import('./cluster/upgrade.ts')).check);
   const finish = declare(upgrade, {
     usage: 'finish',

@@ -31,10 +31,8 @@ export function catchUpOf(
 /** Gets snapshot transfer progress from the sender: a receiver that lost its state reports none. */
 function snapshotSentTo(member: Member, reports: readonly MemberReport[]): CatchUp | undefined {
   for (const { id, report } of reports) {
-    for (const { bytes, direction, expectedBytes, peer, slot } of report?.transfers ?? []) {
-      // A sender of version 0.8.0 keeps reporting a finished transfer for a while.
-      const isOver = member.reachable ? member.appliedUpTo >= slot : bytes === expectedBytes;
-      if (direction !== 'to' || peer !== member.id || isOver) continue;
+    for (const { bytes, direction, expectedBytes, peer } of report?.transfers ?? []) {
+      if (direction !== 'to' || peer !== member.id) continue;
       return { type: 'snapshot', from: id, bytes, expectedBytes };
     }
   }

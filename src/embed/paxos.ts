@@ -4,7 +4,6 @@
  * docs/guide/embedding.md for the rules. Read leases and membership changes are not supported.
  */
 import { type Ballot, isHigher, type ReplicaId, ZERO_BALLOT } from '../paxos/ballot.ts';
-import { OLDEST_SERVED_LEVEL } from '../paxos/cluster-level.ts';
 import type { Command, EpochProposal, Slot } from '../paxos/command.ts';
 import { startCore, step } from '../paxos/core.ts';
 import { DEFAULT_CORE_LIMITS } from '../paxos/core-limits.ts';
@@ -146,7 +145,7 @@ function membershipOf(ids: readonly ReplicaId[]): Membership {
     members: ids.toSorted((a, b) => a - b).map((id) => ({ id, ...member })),
     quorums: majorities(ids.length),
     // Pin the cluster level, so that features of later levels do not affect library users.
-    level: OLDEST_SERVED_LEVEL,
+    level: 8,
   };
 }
 

@@ -14,8 +14,6 @@ import {
   SCANNED_PER_CHANGED,
 } from '../kv/transactions/transaction.ts';
 import { KEPT_TYPE_BYTES } from '../kv/literal-types.ts';
-import { KEPT_TYPES, LARGE_TRANSACTIONS } from '../levels/gates.ts';
-import type { Level } from '../paxos/cluster-level.ts';
 
 export interface HttpLimits extends ApiLimits {
   readonly keyBytes: number;
@@ -135,12 +133,3 @@ export const DEFAULT_HTTP_LIMITS: HttpLimits = {
   chunkExtensionBytes: 16_384,
   allPipelinedRequests: 16_384,
 };
-
-export const PARTS_AT_ANY_LEVEL = 1000;
-
-/** The limits that every replica of a cluster at this level has. */
-export function limitsInForce(limits: HttpLimits, level: Level): HttpLimits {
-  if (level >= Math.max(KEPT_TYPES, LARGE_TRANSACTIONS)) return limits;
-  const transactionParts = Math.min(limits.transactionParts, PARTS_AT_ANY_LEVEL);
-  return { ...limits, transactionParts, keptTypeBytes: 0 };
-}

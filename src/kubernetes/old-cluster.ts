@@ -17,6 +17,6 @@ export function mustPause(plan: Plan, views: readonly View[]): boolean {
   throw new UsageError(
     `no replica was stopped, because ${obstacle}`,
     `with a pause, and no way back but a backup: repeat this upgrade with --set pauseFor=${version}`,
-    `without a pause: upgrade to the chart and image of 0.8.0, run "${synod} upgrade finish --yes", and then repeat this upgrade`,
+    `without a pause: upgrade by way of the chart and image of each release up to 0.9.0, run "${synod} upgrade finish --yes" after each, and then repeat this upgrade`,
   );
 }

@@ -2,13 +2,7 @@
 import { applyMembers } from '../cli/cluster/apply/reconciliation.ts';
 import type { UpgradeView } from '../cli/cluster/upgrade-obstacle.ts';
 import { type Client, connect, SynodError } from '../client/client.ts';
-import {
-  isPartialRefused,
-  type ListedToken,
-  type NewToken,
-  type Token,
-} from '../client/routes/auth.ts';
-import { jsonBody } from '../client/routes/call.ts';
+import { type ListedToken, type NewToken, type Token } from '../client/routes/auth.ts';
 import type { ClusterStatus } from '../client/routes/cluster.ts';
 import type { Quota, QuotaLimits } from '../client/routes/quotas.ts';
 import { CommandError, EXIT, UsageError } from '../process/exit-status.ts';
@@ -19,7 +13,8 @@ import { idsUpTo, type PodMember } from './release.ts';
 import type { Credentials } from './secrets.ts';
 
 /** The cluster as one replica sees it. */
-export interface View extends UpgradeView, Pick<ClusterStatus, 'reasons' | 'leader'> {}
+export interface View
+  extends UpgradeView, Pick<ClusterStatus, 'reasons' | 'leader' | 'warningCodes'> {}
 
 export type Replicas = Pick<PodReplicas, keyof PodReplicas>;
 
@@ -107,16 +102,10 @@ export class PodReplicas {
   }
 
   /** Keeps the token's secret, and so its streams and the writes that are under way. */
-  changeToken({ name, ...rights }: Token): Promise<void> {
-    const { bytesPerSecond = null, ratePerSecond = null, rules } = rights;
-    return this.#declare(`tokens.${name}`, (client) =>
-      client.auth
-        .tokenUpdate(name, { rules, ratePerSecond, bytesPerSecond })
-        .catch((error: unknown) => {
-          if (!isPartialRefused(error)) throw error;
-          // Tokens are changed before the pods are upgraded, and 0.8.0 takes only whole tokens.
-          return client.request('PUT', `/v1/access/tokens/${name}`, jsonBody(rights));
-        }),
+  changeToken(token: Token): Promise<void> {
+    const { bytesPerSecond = null, name, ratePerSecond = null, rules } = token;
+    return this.#declare(`tokens.${name}`, ({ auth }) =>
+      auth.tokenUpdate(name, { rules, ratePerSecond, bytesPerSecond }),
     );
   }
 

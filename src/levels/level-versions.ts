@@ -9,7 +9,6 @@ import { assert } from '../runtime/assert.ts';
 const KNOWN_SINCE: readonly { readonly level: Level; readonly since: readonly number[] }[] = [
   { level: 10, since: [0, 10, 0] },
   { level: 9, since: [0, 9, 0] },
-  { level: 8, since: [0, 8, 0] },
 ];
 
 /** The highest cluster level that a version supports. An older or unknown one gets the first. */

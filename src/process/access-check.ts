@@ -48,8 +48,7 @@ export async function accessProblem(
       : `${reached}, but there is no access control. Set adminTokenFile or SYNOD_ADMIN_TOKEN`;
   return (
     `${problem}, or listen on 127.0.0.1. If everybody who reaches it may read and change all data, ` +
-    'set listen.client.open to true. Version 0.8.0 refuses that setting: add it as you upgrade, ' +
-    'and remove it to go back.'
+    'set listen.client.open to true.'
   );
 }
 

@@ -147,8 +147,6 @@ export class Divergence {
     const kept = this.#kept[slot % KEPT_SLOTS];
     if (kept?.slot !== slot) return;
     const own = kept.hashOf();
-    // State hashes from different storage formats cannot be compared.
-    if (isOfEngine(own) !== isOfEngine(hash)) return;
     if (own === hash) {
       this.#differing.delete(from);
       this.#agreeing.add(from);
@@ -178,9 +176,4 @@ export class Divergence {
     this.#isDiverged = true;
     onDiverged(this.#difference(), slot);
   }
-}
-
-/** A 0.8.0 peer whose migration is pending has hashes of 32 digits, which cannot be compared. */
-function isOfEngine(hash: string): boolean {
-  return hash.length === 16;
 }

@@ -9,9 +9,7 @@
  * new leader than in a cluster that is awake. A follower that was woken asks the leader itself, or
  * it would help to depose a leader that has only lost one link. Safety depends on none of this.
  */
-import { RESTS } from '../levels/gates.ts';
 import { type Ballot, isSame, type ReplicaId } from '../paxos/ballot.ts';
-import { levelOf } from '../paxos/cluster-level.ts';
 import type { Slot } from '../paxos/command.ts';
 import { type CoreState, isNoopChosen, type Leader } from '../paxos/core-state.ts';
 import { peekClusterTimeMs } from '../paxos/leadership/cluster-time.ts';
@@ -124,7 +122,7 @@ export class Rest {
   noteLocalRead(): void {
     const { clock, limits, loop } = this.#options;
     const nowMs = clock.nowMs();
-    if (levelOf(loop.core.membership) < RESTS || (nowMs < this.#renewAtMs && !this.isOn)) return;
+    if (nowMs < this.#renewAtMs && !this.isOn) return;
     const forMs = READ_RESTS * (this.#heartbeat?.restMs ?? limits.restMs);
     this.#renewAtMs = nowMs + forMs / 2;
     if (forMs === 0) return;
@@ -229,7 +227,7 @@ export class Rest {
     const { adaptiveTimeout, isCalm, loop, peers } = this.#options;
     const { core } = loop;
     const { membership, self } = core;
-    if (nowMs < this.#awakeUntilMs || levelOf(membership) < RESTS) return false;
+    if (nowMs < this.#awakeUntilMs) return false;
     // On a slow machine, heartbeats measure the delays that the election timeout must allow for.
     if (adaptiveTimeout.extraMs > 0) return false;
     // Heartbeats renew read leases.

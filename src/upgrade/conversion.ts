@@ -20,7 +20,7 @@ import { firstRecords, type Scan, type Scanned } from './legacy-store/whole-item
 /** Sorts after all records of a legacy store. */
 const MARK_KEY = Buffer.from('w');
 const FLUSH_BYTES = 4 * 1024 * 1024;
-/** The engine's progress marker. It is JSON, so that 0.8.0 can read it, and begins again too. */
+/** The engine's progress marker. */
 const IMPORTING = '{}';
 
 /** Whether the state is in a legacy store, perhaps beside a partial copy. Throws a `StorageError`. */

@@ -114,8 +114,8 @@ export class OldDirectory {
     const isLegacy = caught(() => holdsLegacyStore(database)) === true;
     const isOld = isOldEpoch(latest);
     const needs = isLegacy ? yield* this.#awaitRoom(database) : NO_NEEDS;
-    if ((isOld || isLegacy) && directory.level < NEWEST_LEVEL) yield* this.#awaitQuorum(latest);
-    if (isOld && this.#awaited !== undefined)
+    if (isOld && directory.level < NEWEST_LEVEL) yield* this.#awaitQuorum(latest);
+    if (this.#awaited !== undefined)
       upgrade.onStep(notice('raising_level', { level: levelOf(latest) }));
     this.#awaited = undefined;
     if (isOld) directory.noteLevel(NEWEST_LEVEL);

@@ -78,26 +78,13 @@ async function quotaOn(prefix: string) {
   return (await admin().quotas.list()).quotas.find((one) => one.prefix === prefix);
 }
 
-/** Refuses every condition, as a cluster does until its level is raised. */
-async function lowerLevel(view: View): Promise<void> {
-  const json = { code: 'level_too_low', outcome: 'not_applied', retryable: false };
-  view.expectFailures(409);
-  await view.tab.route(/\/v1\/(access|quotas)/, (route) => {
-    const headers = route.request().headers();
-    const isConditional = 'if-match' in headers || 'if-none-match' in headers;
-    return isConditional ? route.fulfill({ status: 409, json }) : route.continue();
-  });
-}
-
-describe.skipIf(!hasBrowser).each([8, 9])('two admins at level %i', (level) => {
+describe.skipIf(!hasBrowser)('two admins', () => {
   async function openBoth(route: string): Promise<readonly [View, View]> {
-    const both = [await open(route), await open(route)] as const;
-    if (level === 8) for (const view of both) await lowerLevel(view);
-    return both;
+    return [await open(route), await open(route)];
   }
 
   test('an edit of a token does not give back a right that the other has removed', async () => {
-    const name = `edited-${level}`;
+    const name = 'edited';
     await admin().auth.tokenAdd({ name, rules: [SHOP, SECRETS] });
     const [ann, bob] = await openBoth('tokens');
     await pressInRow(ann, name, 'Edit');
@@ -124,7 +111,7 @@ describe.skipIf(!hasBrowser).each([8, 9])('two admins at level %i', (level) => {
   });
 
   test('a renewal or revocation does not hit a secret that the other has just issued', async () => {
-    const name = `renewed-${level}`;
+    const name = 'renewed';
     await admin().auth.tokenAdd({ name, rules: [SHOP] });
     const [ann, bob] = await openBoth('tokens');
     for (const action of ['Renew', 'Revoke']) {
@@ -143,7 +130,7 @@ describe.skipIf(!hasBrowser).each([8, 9])('two admins at level %i', (level) => {
   });
 
   test("a user's rates are shown as the other has set them", async () => {
-    const name = `annika-${level}`;
+    const name = 'annika';
     await fetch(`${cluster.replica(1).etcdUrl}/v3/auth/user/add`, {
       method: 'POST',
       headers: { authorization: ADMIN },
@@ -164,7 +151,7 @@ describe.skipIf(!hasBrowser).each([8, 9])('two admins at level %i', (level) => {
   });
 
   test('a quota is not replaced, deleted or brought back unseen', async () => {
-    const prefix = `team-${level}/`;
+    const prefix = 'team/';
     const [ann, bob] = await openBoth('quotas');
     for (const view of [ann, bob]) {
       await view.press('New quota');

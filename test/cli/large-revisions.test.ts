@@ -54,12 +54,3 @@ test("the limits are the server's", async () => {
   expect(await applied(25, 'x', { batches: true })).toContain(`synod undo ${first}..${first + 2}`);
   expect(await run(user, undo, `${first}..now`, {})).toMatch(/^0: .*it takes 3 transactions/s);
 });
-
-test('a cluster that may have replicas of the last release keeps their limit', async () => {
-  const { applied, replica, store } = await open();
-  replica.level = 8;
-  expect(await applied(501, 'x')).toMatch(/^1: .*takes 500 keys/);
-  const gets = Array.from({ length: 1001 }, () => '{"op":"get","key":"app/a"}');
-  await expect(store.kv.txn(`{"then":[${gets.join()}]}`)).rejects.toMatchObject({ status: 413 });
-  expect(await applied(500, 'x')).toMatch(/^0: /);
-});

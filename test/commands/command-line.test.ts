@@ -9,8 +9,6 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 
 const COMMANDS = [
   'src/main',
-  'src/cli/aliases/restore',
-  'src/cli/aliases/recover',
   ...['cluster', 'fault', 'links', 'draw-secret', 'damage-data'].map((name) => `scripts/${name}`),
   ...readdirSync('scripts')
     .filter((name) => name.endsWith('.ts'))
@@ -78,7 +76,7 @@ describe('a restore', () => {
     [['--config', 'config/replica-1.json', '--file', 'x', '--check'], 'only work with npm start'],
     [['--file', 'x'], 'replicaId: is required'],
   ])('%j is refused', (args, problem) => {
-    const { status, stderr } = run('src/cli/aliases/restore', ...args);
+    const { status, stderr } = run('src/cli/main', 'restore', ...args);
     expect([status, stderr]).toEqual([2, expect.stringContaining(problem)]);
   });
 });

@@ -70,7 +70,7 @@ class Bench {
       members: MEMBERS,
       quorums: undefined,
       foundingBan: mayFound ? undefined : notice('awaiting_admission'),
-      version: this.versions.get(id) ?? '0.9.0',
+      version: this.versions.get(id) ?? '0.10.0',
       runStep: (step) => step(),
       directory,
       membership: () => this.membership,
@@ -89,7 +89,7 @@ class Bench {
   #probedOf(id: ReplicaId): Probed | undefined {
     const incarnation = this.directories.get(id)?.incarnation;
     if (incarnation === undefined || this.unprobed.has(id)) return undefined;
-    const version = this.versions.get(id) ?? '0.9.0';
+    const version = this.versions.get(id) ?? '0.10.0';
     return { incarnation, version, clusterId: '', disk: 'ok', wallMs: 0 };
   }
 
@@ -143,13 +143,13 @@ describe('the founder', () => {
   });
 
   test('starts the cluster at the newest level that all members know', () => {
-    expect(founded().directories.get(3)?.genesis?.level).toBe(9);
+    expect(founded().directories.get(3)?.genesis?.level).toBe(10);
     const mixed = new Bench();
-    mixed.versions.set(2, '0.8.0');
+    mixed.versions.set(2, '0.9.0');
     for (const { id } of MEMBERS) mixed.start(id, new Directory(String(id)));
     mixed.tick(1, 2, 3);
     mixed.deliver();
-    expect(mixed.directories.get(3)?.genesis?.level).toBe(8);
+    expect(mixed.directories.get(3)?.genesis?.level).toBe(9);
   });
 
   test('says which version is missing, and founds the cluster when it has it', () => {
@@ -237,13 +237,13 @@ describe('the founder', () => {
 test.each([
   { old: 1, waiting: 2 },
   { old: 3, waiting: 1 },
-])('no cluster is founded until replica $old runs at least 0.8.0', ({ old, waiting }) => {
+])('no cluster is founded until replica $old runs at least 0.9.0', ({ old, waiting }) => {
   const bench = new Bench();
   const run = (): void => {
     bench.tick(1, 2, 3);
     bench.deliver();
   };
-  bench.versions.set(old, '0.7.0');
+  bench.versions.set(old, '0.8.0');
   for (const { id } of MEMBERS) bench.start(id, new Directory(String(id)));
   run();
   run();
@@ -252,16 +252,16 @@ test.each([
   const echoes = bench.sent.filter(({ message, to }) => to === 1 && 'to' in message);
   expect(echoes.length > 0).toBe(old !== 1);
   expect(bench.replicas.get(waiting)?.waitsFor?.text).toBe(
-    `replica ${old} runs version 0.7.0; upgrade to version 0.8.0 or later first`,
+    `replica ${old} runs version 0.8.0; upgrade to version 0.9.0 or later first`,
   );
   bench.versions.clear();
   bench.start(old, new Directory(String(old)));
   run();
   run();
-  expect(bench.directories.get(2)?.genesis?.level).toBe(9);
+  expect(bench.directories.get(2)?.genesis?.level).toBe(10);
 });
 
-describe.each([8, 9])('at level %i, a refusal', (level) => {
+describe('a refusal', () => {
   test.each([
     {
       ids: [1, 2, 3],
@@ -270,17 +270,16 @@ describe.each([8, 9])('at level %i, a refusal', (level) => {
         'replica 3 is already a member with another data directory; the one it has now is empty or belongs to another replica. Restore its own data directory, or replace replica 3 by a new member',
     },
     { ids: [1, 2], code: 'refused_until_added', reason: 'replica 3 is not a member' },
-  ])('has the text of 0.8.0, and leads to $code', ({ code, ids, reason }) => {
+  ])('says why, and leads to $code', ({ code, ids, reason }) => {
     const bench = founded();
     const genesis = bench.directories.get(1)?.genesis ?? absent();
     const members = genesis.members.filter(({ id }) => ids.includes(id));
-    bench.membership = { ...genesis, epoch: 2, members, level };
+    bench.membership = { ...genesis, epoch: 2, members };
     bench.start(3, new Directory('99'));
     bench.tick(3);
     bench.deliver();
     const sent = bench.sent.at(-1)?.message ?? absent();
     expect(sent).toMatchObject({ type: 'genesisRefused', reason });
-    expect('reasonCode' in sent).toBe(level === 9);
     expect(bench.replicas.get(3)?.waitsFor?.code).toBe(code);
   });
 });

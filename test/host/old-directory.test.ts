@@ -78,14 +78,14 @@ class Bench {
 
 test('nothing changes until a quorum runs the new version, and one voter may stay dead', async () => {
   const bench = new Bench();
-  bench.versions.set(2, '0.8.0');
+  bench.versions.set(2, '0.9.0');
   await bench.start({ level: 3 });
   expect(bench).toMatchObject({ isOpen: false, writes: 0, level: 1 });
   expect(bench.old.waitsFor).toMatchObject({
     code: 'upgrade_waits',
     values: { missing: 1, replicas: [2, 3] },
   });
-  bench.versions.set(2, '0.9.0');
+  bench.versions.set(2, '0.10.0');
   await bench.settle();
   expect(bench).toMatchObject({ isOpen: true, level: 9 });
   expect([bench.old.waitsFor, holdsLegacyStore(bench.database)]).toEqual([undefined, false]);
@@ -103,23 +103,23 @@ test('the larger quorum counts, and only voters of the same cluster do', async (
     one.id === 4 ? Object.assign({}, one, { role: 'learner' } as const) : one,
   );
   const bench = new Bench();
-  for (const id of [2, 4]) bench.versions.set(id, '0.9.0');
+  for (const id of [2, 4]) bench.versions.set(id, '0.10.0');
   await bench.start({ members, quorums: { phase1: 3, phase2: 1 } });
   expect(bench.old.waitsFor?.values).toMatchObject({ missing: 1, replicas: [3] });
 
   const foreign = new Bench();
-  foreign.versions.set(2, '0.9.0');
+  foreign.versions.set(2, '0.10.0');
   await foreign.start({ clusterId: 'f'.repeat(32) });
   expect(foreign.isOpen).toBe(false);
 });
 
 test('a peer that has gone back to the old version no longer counts', async () => {
   const bench = new Bench();
-  bench.versions.set(2, '0.9.0');
+  bench.versions.set(2, '0.10.0');
   await bench.start(genesisOf([1, 2, 3, 4, 5], IDENTITY.clusterId));
   bench.versions.set(2, '0.7.0');
   await bench.settle();
-  bench.versions.set(3, '0.9.0');
+  bench.versions.set(3, '0.10.0');
   expect((await bench.settle()).isOpen).toBe(false);
 });
 
@@ -131,7 +131,7 @@ test.for([
   async ([short, bytes, text]) => {
     const bench = new Bench();
     const { room } = bench;
-    bench.versions.set(2, '0.9.0');
+    bench.versions.set(2, '0.10.0');
     bench.room = { ...room, [short]: bytes };
     await bench.start({});
     expect(bench).toMatchObject({
@@ -156,7 +156,7 @@ test('a replica that has missed a change of members asks those that a peer shows
   expect((await bench.settle()).old.waitsFor?.values).toMatchObject({ replicas: [2, 3] });
   bench.old.hear({ ...later, members: named });
   expect((await bench.settle()).old.waitsFor?.values).toMatchObject({ replicas: [3, 4] });
-  bench.versions.set(4, '0.9.0');
+  bench.versions.set(4, '0.10.0');
   expect(await bench.settle()).toMatchObject({ isOpen: true, old: { awaitsQuorum: false } });
 });
 
@@ -166,16 +166,9 @@ test('a removed replica counts for no peer', async () => {
   expect(removed).toMatchObject({ isOpen: false, old: { answersProbes: false } });
 });
 
-test('a pending migration at level 8 waits too, and 0.8.0 can still open the result', async () => {
-  const bench = await new Bench().start({ level: 8 });
-  expect(bench.old.waitsFor?.code).toBe('upgrade_waits');
-  bench.versions.set(3, '0.9.0');
-  expect(await bench.settle()).toMatchObject({ isOpen: true, level: 1 });
-});
-
-test('an engine waits only below level 8', async () => {
-  expect((await new Bench().start({ level: 7 }, { isLegacy: false })).isOpen).toBe(false);
-  expect(await new Bench().start({ level: 8 }, { isLegacy: false })).toMatchObject({
+test('an engine waits only below level 9', async () => {
+  expect((await new Bench().start({ level: 8 }, { isLegacy: false })).isOpen).toBe(false);
+  expect(await new Bench().start({ level: 9 }, { isLegacy: false })).toMatchObject({
     isOpen: true,
     writes: 0,
     steps: [],

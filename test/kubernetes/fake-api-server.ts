@@ -168,8 +168,8 @@ export class FakeApiServer {
   #terminate(pod: ModelPod): void {
     const cluster = this.#cluster;
     const down = [...cluster.members.keys()].filter((id) => !cluster.votes(id));
-    // old-cluster.test.ts checks when a cluster below level 8 may stop.
-    const mustServe = this.record?.['phase'] === 'running' && cluster.level >= 8;
+    // old-cluster.test.ts checks when a cluster below level 9 may stop.
+    const mustServe = this.record?.['phase'] === 'running' && cluster.level >= 9;
     if (mustServe && cluster.votes(pod.id) && down.length > 0)
       cluster.violations.push(`${pod.id} was stopped while ${down.join()} was down`);
     pod.isTerminating = true;

@@ -38,6 +38,7 @@ export function accessCalls(
           name,
           rules,
           createdRevision: 1,
+          etag: '1',
           ...(declaredSecret !== undefined && { declared: true as const }),
         })),
       ),
@@ -51,7 +52,13 @@ export function accessCalls(
     revokeToken: (name) => write(({ tokens }) => tokens.delete(name)),
     quotas: () =>
       call(({ quotas }) =>
-        [...quotas].map(([prefix, limits]) => ({ prefix, keys: 0, bytes: 0, ...limits })),
+        [...quotas].map(([prefix, limits]) => ({
+          prefix,
+          keys: 0,
+          bytes: 0,
+          etag: '1',
+          ...limits,
+        })),
       ),
     setQuota: (prefix, limits) => write(({ quotas }) => quotas.set(prefix, limits)),
     deleteQuota: (prefix) => write(({ quotas }) => quotas.delete(prefix)),

@@ -8,7 +8,7 @@ export interface ModelPod {
   readonly uid: string;
   /**
    * With the image `deaf`, a replica runs and reaches no peer. With `hidden`, it is ready, but no Job
-   * reaches it. With `crashing`, it does not run. `old` is 0.8.0.
+   * reaches it. With `crashing`, it does not run. `old` is 0.9.0.
    */
   readonly image: string;
   stage: 'pending' | 'preparing' | 'running' | 'crashing';
@@ -32,10 +32,8 @@ export class ModelCluster {
   /** The clusters that have ever run. `members` are those of the last. */
   readonly started: string[] = [];
   members = new Map<number, 'voter' | 'joining'>();
-  /** Below 8, a replica works only with those of its own version, and a new quorum raises it. */
-  level = 8;
-  /** The replicas of 0.8.0 that have yet to migrate. */
-  migrating: readonly number[] = [];
+  /** Below 9, a replica works only with those of its own version, and a new quorum raises it. */
+  level = 9;
   isAccessOff = false;
   access = emptyAccess();
   /** What a restore brings back. By default, the last state. */
@@ -80,7 +78,7 @@ export class ModelCluster {
     const upgraded = [...this.members.keys()].filter(
       (one) => this.#answers(one) && !this.#isOld(one),
     );
-    if (this.level < 8 && 2 * upgraded.length > this.members.size) this.level = 9;
+    if (this.level < 9 && 2 * upgraded.length > this.members.size) this.level = 10;
     if (!this.#hasQuorum() || !this.members.has(id) || !this.#answers(id)) return;
     const volume = this.volumeOf(id);
     this.members.set(id, volume.replica === undefined ? 'joining' : 'voter');
@@ -93,18 +91,14 @@ export class ModelCluster {
       id,
       role,
       reachable: this.#isUp(id),
-      version: this.#isOld(id) ? '0.8.0' : '0.9.0',
+      version: this.#isOld(id) ? '0.9.0' : '0.10.0',
     }));
     const quorum = Math.floor(members.length / 2) + 1;
-    const migration = { code: 'state_migration', values: {}, text: '' };
     return {
       replica,
       ready,
       reasons: [],
-      warningCodes: [
-        ...(this.migrating.includes(replica) && this.#isOld(replica) ? [migration] : []),
-        ...(this.isAccessOff ? [{ code: 'access_off', values: {}, text: '' }] : []),
-      ],
+      warningCodes: this.isAccessOff ? [{ code: 'access_off', values: {}, text: '' }] : [],
       leader: ready ? 2 : null,
       level: this.level,
       quorums: { phase1: quorum, phase2: quorum },
@@ -133,7 +127,7 @@ export class ModelCluster {
   }
 
   #isUp(id: number): boolean {
-    if (this.level !== 8 && this.#isOld(id) !== this.level < 8) return false;
+    if (this.level !== 9 && this.#isOld(id) !== this.level < 9) return false;
     return this.#answers(id) && this.members.has(id) && this.volumeOf(id).replica === this.id;
   }
 

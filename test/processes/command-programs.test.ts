@@ -1,6 +1,5 @@
 /** The commands that are programs of their own, without a cluster. */
 import { spawnSync } from 'node:child_process';
-import path from 'node:path';
 import { expect, test } from 'vitest';
 import { MAIN, SynodCommand } from './synod-command.ts';
 
@@ -16,11 +15,8 @@ test.each(['serve', 'dev', 'restore', 'recover', 'fault', 'learn'])(
 );
 
 test.each(['restore', 'recover'])('%s continues when nobody reads what it prints', (name) => {
-  const programs = [path.resolve(`dist/src/cli/aliases/${name}.js`), `${MAIN} ${name}`];
-  for (const program of programs) {
-    // The reader has ended long before the program writes.
-    const script = `{ "$0" ${program} --help; echo "status $?" >&2; } | true`;
-    const { stderr } = spawnSync('sh', ['-c', script, process.execPath], { encoding: 'utf8' });
-    expect(stderr).toBe('status 0\n');
-  }
+  // The reader has ended long before the program writes.
+  const script = `{ "$0" ${MAIN} ${name} --help; echo "status $?" >&2; } | true`;
+  const { stderr } = spawnSync('sh', ['-c', script, process.execPath], { encoding: 'utf8' });
+  expect(stderr).toBe('status 0\n');
 });

@@ -1,16 +1,13 @@
 /** A replica that other machines can reach needs access control, or `listen.client.open`. */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { Etcd3 } from 'etcd3';
 import { expect, onTestFinished, test } from 'vitest';
 import type { ReplicaProcess } from '../../src/dev/processes/replica-process.ts';
 import { useCredentials } from '../../src/dev/processes/replica-requests.ts';
-import { LAST_RELEASE } from '../released/releases.ts';
 import { layOutCluster, startCluster } from '../support/cluster.ts';
-import { buildRelease, whyNoRelease } from '../support/released-build.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { eventually } from '../support/until.ts';
-import { beginUpgrade, install } from '../support/upgrade.ts';
 import { SynodCommand } from './synod-command.ts';
 
 /** Not the usual spelling of this machine's own address, so it counts as another one. */
@@ -141,35 +138,3 @@ test('if access control is turned off through another replica, this one stays cl
   await cluster.kill();
   expect(await serve(exposed)).toMatchObject(REFUSED);
 });
-
-test.for(['no admin token', 'access control turned off'])(
-  'an open cluster of the last release with %s is upgraded while it serves, and goes back',
-  async (kind, { skip }) => {
-    const reason = whyNoRelease(LAST_RELEASE.commit);
-    if (reason !== undefined) skip(reason);
-    const old = buildRelease(LAST_RELEASE.commit);
-    const hasToken = kind !== 'no admin token';
-    const upgrade = await beginUpgrade(old, { settings: hasToken ? withAdminToken() : {} });
-    const { cluster } = upgrade;
-    expect((await switchAccess(cluster.replica(1), false)).ok).toBe(hasToken);
-    let writes = 0;
-    const restart = async (replica: ReplicaProcess, build: string, client: object) => {
-      await replica.stop();
-      const { clientUrl } = await cluster.leader();
-      const written = await fetch(`${clientUrl}/v1/kv/a`, { method: 'PUT', body: `${++writes}` });
-      expect(written.ok).toBe(true);
-      listenOn(replica, 'client', client);
-      install(upgrade, build, replica);
-      await cluster.start();
-      expect(await (await fetch(`${replica.clientUrl}/v1/kv/a`)).text()).toBe(`${writes}`);
-    };
-    for (const replica of cluster.replicas) await restart(replica, old.folder, { host });
-
-    for (const replica of cluster.replicas) {
-      // The old version still runs, and holds its data directory.
-      expect(await serve(replica, '--check')).toMatchObject(REFUSED);
-      await restart(replica, resolve('.'), { open: true });
-    }
-    for (const replica of cluster.replicas) await restart(replica, old.folder, { open: undefined });
-  },
-);

@@ -51,10 +51,6 @@ async function finishUpgrade(release: string, url: string): Promise<void> {
   const isLast = release === LAST_RELEASE.commit;
   expect(await settledLevel(url, headers)).toBe(isLast ? LAST_RELEASE.level : NEWEST_LEVEL);
   if (!isLast) return;
-  // The last release could not decode a condition on a quota.
-  const conditional = { method: 'DELETE', headers: { ...headers, 'If-Match': '*' } };
-  const refusal = await fetch(`${url}/v1/quotas?prefix=none/`, conditional);
-  expect(await refusal.json()).toMatchObject({ code: 'level_too_low' });
   expect((await fetch(`${url}/v1/cluster/level`, { method: 'POST', headers })).status).toBe(200);
 }
 
@@ -124,6 +120,7 @@ describe.each([
   { release: '7c04b8f4', keys: 222 },
   { release: '9596f204', keys: 222 },
   { release: '587d6594', keys: 223 },
+  { release: 'e43089eb', keys: 1428 },
 ])('release $release', ({ release, keys }) => {
   const expected = expectedOf(release);
   const environment = { SYNOD_ADMIN_TOKEN: ADMIN_TOKEN };
@@ -192,7 +189,7 @@ it.runIf(canMount() && (await shimMissing()) === undefined)(
   },
 );
 
-describe.each(['ed42f289', '7c04b8f4', '9596f204', '587d6594'])(
+describe.each(['ed42f289', '7c04b8f4', '9596f204', '587d6594', 'e43089eb'])(
   'the archive of release %s',
   (release) => {
     const environment = { SYNOD_ADMIN_TOKEN: ADMIN_TOKEN };
@@ -242,7 +239,7 @@ describe.each(['ed42f289', '7c04b8f4', '9596f204', '587d6594'])(
         const into = ['--config', configFile, '--data-dir', makeFolder()];
         const said = await synod.output('restore', ...source, ...into);
         const [, revision = ''] = /revisions start above (\d+)/.exec(said) ?? [];
-        expect(revision).toHaveLength(release === LAST_RELEASE.commit ? 14 : 15);
+        expect(revision).toHaveLength(['587d6594', 'e43089eb'].includes(release) ? 14 : 15);
         expect(Number(revision)).toBeGreaterThan(last);
         last = Number(revision);
       }

@@ -15,12 +15,14 @@ const LINE = z.looseObject({
 });
 const LEASE = z.object({ id: z.string(), keys: z.array(z.unknown()) });
 const HISTORY = z.object({ items: z.array(z.unknown()).optional() });
-/** The fields that 0.8.0 had. */
 const AUTHOR = z.object({ type: z.string(), name: z.string() });
 const AUTHORSHIP = z.object({
   authors: z.array(AUTHOR.nullable()).optional(),
   notes: z.unknown().optional(),
 });
+/** From 0.9.0 on, an author also has the revision that created its token. */
+const WHOLE_AUTHORSHIP = AUTHORSHIP.extend({ authors: z.unknown().optional() });
+const HOLDER = z.object({ fence: z.number(), author: AUTHOR, process: z.string() });
 const LOCK = z.object({ fence: z.number() });
 
 const TOKENS = z.object({
@@ -75,7 +77,8 @@ export function expectedAfterRestore(release: string): object {
   const authors = expected.authors === undefined ? undefined : expect.anything();
   // The restore is later than the 30 days that the saved token lasts.
   const aged = 'expiry' in expected && { expiry: [401, 401] };
-  return { ...expected, history: expect.anything(), members, authors, ...aged };
+  const notes = 'deleteNote' in expected && { deleteNote: undefined };
+  return { ...expected, history: expect.anything(), members, authors, ...aged, ...notes };
 }
 
 /** Of the data of release 1af4307. */
@@ -151,6 +154,11 @@ export async function guardedContentsOf(
       pagedTokens: ACCESS.parse(await json('/v1/access')).tokens.filter(({ name }) =>
         name.startsWith('paged-'),
       ).length,
+    }),
+    ...('holder' in expectedOf(release) && {
+      authors: WHOLE_AUTHORSHIP.parse(await json('/v1/history/app%2Fnoted')),
+      deleteNote: AUTHORSHIP.parse(await json('/v1/history/noted-delete')).notes,
+      holder: HOLDER.parse(await json('/v1/locks/named')),
     }),
   };
 }

@@ -1,4 +1,4 @@
-/** Runs `npm run recover` as a user does. */
+/** Runs `synod recover` as a user does. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -27,7 +27,7 @@ export async function recoverWith(
   ...args: readonly string[]
 ): Promise<Recovered> {
   const logFile = join(folder(), 'recover.log');
-  const command = [...flags, 'dist/src/cli/aliases/recover.js', ...args];
+  const command = [...flags, 'dist/src/cli/main.js', 'recover', ...args];
   const child = startChild(process.execPath, command, { output: logFile });
   return { code: await child.ended, said: readFileSync(logFile, 'utf8') };
 }

@@ -24,7 +24,7 @@ const STATUS = {
   stateHash: '0'.repeat(16),
   revision: 0,
   floor: 0,
-  version: '0.8.0',
+  version: '0.9.0',
   suspect: false,
   disk: 'ok',
   known: [],
@@ -48,7 +48,7 @@ function urlsOf(...all: readonly Station[]): Map<number, string> {
   return new Map(all.map((station) => [station.id, station.url]));
 }
 
-describe('a peer of a version before 0.8.0', () => {
+describe('a peer of a version before 0.9.0', () => {
   const tooOld = [{ code: 'peer_other_version' }];
 
   it('gets no stream if it gives no challenge', async () => {

@@ -133,7 +133,7 @@ export const SAMPLES: Samples = {
       chosenUpTo: 3,
       appliedUpTo: 2,
       revision: 1,
-      version: '0.8.0',
+      version: '0.9.0',
       floor: 3,
       suspect: true,
       stateHash: 'ab'.repeat(16),

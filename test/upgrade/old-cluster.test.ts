@@ -1,5 +1,5 @@
 /**
- * An operator restarts a cluster of level 3 one machine after the other. The last release runs it
+ * An operator restarts a cluster of level 8 one machine after the other. The last release runs it
  * first, because that one would understand the new replicas, and could go on leading them.
  */
 import { join } from 'node:path';
@@ -28,7 +28,7 @@ function oldCluster(skip: (reason: string) => void, ids: readonly number[]) {
   const reason = whyNoRelease(LAST_RELEASE.commit);
   if (reason !== undefined) skip(reason);
   const folder = temporaryFolder();
-  unpack('test/released/73bd81f6/closed.tar.br', folder);
+  unpack('test/released/587d6594/closed.tar.br', folder);
   const environment = { SYNOD_ADMIN_TOKEN: ADMIN_TOKEN };
   const options = { firstPort: 22_700, hasEtcd: true, environment, ids };
   const main = join(buildRelease(LAST_RELEASE.commit).folder, 'dist/src/main.js');
@@ -60,7 +60,6 @@ it('loses no write, and is told before the service pauses', async ({ skip }) => 
       body: path,
       headers: { ...headers, 'Idempotency-Key': `step-${written.length}` },
     };
-    // The old level does not carry a write through a change of leader.
     await until(async () => (await ask(replica, path, init)).ok, LIMIT_MS);
     written.push(path);
   };
@@ -72,7 +71,7 @@ it('loses no write, and is told before the service pauses', async ({ skip }) => 
   };
   await Promise.all(old.map((replica) => start(replica, LIMIT_MS)));
   const { clusterId, level } = JSON.parse(await textOf(oldThree, 'cluster'));
-  expect(level).toBe(3);
+  expect(level).toBe(8);
 
   await oldOne.stop();
   await startWaiting(one);
@@ -89,7 +88,7 @@ it('loses no write, and is told before the service pauses', async ({ skip }) => 
   await oldTwo.kill();
   await start(two, LIMIT_MS);
   await write(two);
-  expect(two.wholeLog()).toContain('converting its data from an old format: 100 % done');
+  expect(two.wholeLog()).toContain('raising_level');
   expect((await ask(oldThree, 'kv/late?timeout=1s', { method: 'PUT', body: 'x' })).ok).toBe(false);
 
   await oldThree.kill();
@@ -108,7 +107,7 @@ it('loses no write, and is told before the service pauses', async ({ skip }) => 
   await three.stop();
   oldThree.start();
   await oldThree.child.ended;
-  expect(oldThree.logTail()).toContain('has format version 13');
+  expect(oldThree.logTail()).toContain('has format version 14');
 });
 
 it('a dead machine does not block it, even if a survivor has missed a change of members', async ({

@@ -2,7 +2,6 @@
 import { existsSync, rmSync } from 'node:fs';
 import { durationMs } from '../../client/duration.ts';
 import {
-  isPartialRefused,
   type IssuedToken,
   type ListedToken,
   type EtcdUser,
@@ -141,9 +140,7 @@ export async function changeToken({ args, options, session }: Call<RuleOptions>)
     throw new UsageError('say what to change:  --read, --write, --rate or --byte-rate');
   if (name.startsWith(USER_MARK)) return changeUser(session, name.slice(USER_MARK.length), options);
   const token = await session.write({ undone: 'not changed', check: CHECK }, ({ auth }, call) =>
-    auth
-      .tokenUpdate(name, { rules, ...rates }, { ...call, ifMatch: options.ifMatch })
-      .catch(explainOldServer),
+    auth.tokenUpdate(name, { rules, ...rates }, { ...call, ifMatch: options.ifMatch }),
   );
   noteOddPrefixes(session, rules);
   if (session.isJson) return session.out.json(token);
@@ -159,19 +156,10 @@ async function changeUser(session: Session, name: string, options: RuleOptions):
   const rates = ratesIn(options);
   const write = { undone: 'not changed', check: ['access', 'users'] };
   const user = await session.write(write, ({ auth }, call) =>
-    auth.userSetRates(name, rates, { ...call, ifMatch: options.ifMatch }).catch(explainOldServer),
+    auth.userSetRates(name, rates, { ...call, ifMatch: options.ifMatch }),
   );
   if (session.isJson) return session.out.json(user);
   session.out.table(USERS_HEAD, [userRow(session, user)]);
-}
-
-function explainOldServer(error: unknown): never {
-  if (!isPartialRefused(error)) throw error;
-  throw new CommandError(
-    EXIT.failed,
-    'not changed: this replica runs a version before 0.9.0, which would remove the limits that you leave out',
-    ['use an upgraded replica, or the CLI of its version with all rules and rates'],
-  );
 }
 
 export async function renewToken(call: Call<ExpiryOptions & TokenFileOptions>): Promise<void> {

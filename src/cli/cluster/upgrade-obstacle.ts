@@ -1,47 +1,28 @@
 /** Whether this version can replace running replicas one after the other. The chart asks too. */
 import type { ClusterStatus, Member } from '../../client/routes/cluster.ts';
 import { newestLevelOf } from '../../levels/level-versions.ts';
-import { hasCode } from '../../notices/notice.ts';
 import { levelOf, NEWEST_LEVEL, OLDEST_SERVED_LEVEL } from '../../paxos/cluster-level.ts';
 
 export interface UpgradeView extends Pick<
   ClusterStatus,
-  'level' | 'quorums' | 'ready' | 'replica' | 'warningCodes'
+  'level' | 'quorums' | 'ready' | 'replica'
 > {
   /** Empty while the replica starts. It does not know the level then. */
   readonly members: readonly Pick<Member, 'id' | 'reachable' | 'role' | 'version'>[];
 }
-
-/** The warning of a 0.8.0 replica that still has the legacy store. */
-const MIGRATION = 'state_migration';
 
 /** Why a replica would wait for the others after its restart, judged by what each says of itself. */
 export function upgradeObstacle(views: readonly UpgradeView[]): string | undefined {
   // A replica that was down during the upgrade catches up with the others.
   if (views.some(hasUpgradedQuorum)) return undefined;
   for (const view of views) {
-    const { members, replica, warningCodes = [] } = view;
+    const { members, replica } = view;
     const own = members.find(({ id }) => id === replica);
     if (own === undefined || isUpgraded(own)) continue;
     if (levelOf(view) < OLDEST_SERVED_LEVEL)
       return `replica ${replica} runs at level ${levelOf(view)}, and a rolling upgrade needs level ${OLDEST_SERVED_LEVEL}`;
-    if (warningCodes.some(({ code }) => code === MIGRATION))
-      return `replica ${replica} has not finished its migration, which a rolling upgrade needs`;
   }
   return undefined;
-}
-
-/** The old replicas that other machines reach without a token. They need `listen.client.open`. */
-export function openReplicas(views: readonly UpgradeView[]): readonly number[] {
-  const open = views.filter(
-    ({ members, replica, warningCodes = [] }) =>
-      members.some((one) => one.id === replica && !isUpgraded(one)) &&
-      warningCodes.some(
-        (one) =>
-          hasCode(one, 'port_open') && [one.values['settings']].flat().includes('adminTokenFile'),
-      ),
-  );
-  return [...new Set(open.map(({ replica }) => replica))];
 }
 
 function hasUpgradedQuorum({ members, quorums, ready }: UpgradeView): boolean {

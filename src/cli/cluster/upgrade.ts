@@ -4,11 +4,11 @@ import { CommandError, EXIT } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
 import { countVoters, viewCluster, viewFrom, votersSentence } from './cluster-view.ts';
 import { type ChangeOptions, change } from './membership-change.ts';
-import { openReplicas, upgradeObstacle } from './upgrade-obstacle.ts';
+import { upgradeObstacle } from './upgrade-obstacle.ts';
 
 const BOTH_WAYS = [
   'with a pause: stop all replicas, and start them all with this version',
-  'without a pause: upgrade to 0.8.0, run "synod upgrade finish", wait for its migration, and then upgrade to this version',
+  'without a pause: upgrade by way of each release up to 0.9.0, and run "synod upgrade finish" after each',
 ];
 
 export async function upgrade({ session }: Call<object>): Promise<void> {
@@ -30,11 +30,8 @@ export async function upgrade({ session }: Call<object>): Promise<void> {
   if (obstacle !== undefined) session.out.note([`Warning: ${obstacle}`, ...BOTH_WAYS].join('\n  '));
 }
 
-/** Asks every endpoint, because only a replica itself tells of its migration. */
-export async function check({
-  options,
-  session,
-}: Call<{ readonly open?: boolean }>): Promise<void> {
+/** Asks every endpoint, because a replica that is behind may still be at an old level. */
+export async function check({ session }: Call<object>): Promise<void> {
   const asked = await Promise.allSettled(session.endpoints.map((one) => viewFrom(session, one)));
   const views = asked.flatMap((one) => (one.status === 'fulfilled' && one.value) || []);
   if (views.every(({ members }) => members.length === 0)) {
@@ -47,17 +44,6 @@ export async function check({
   }
   const obstacle = upgradeObstacle(views);
   if (obstacle !== undefined) throw new CommandError(EXIT.unhealthy, obstacle, BOTH_WAYS);
-  const open = options.open === true ? [] : openReplicas(views);
-  if (open.length > 0) {
-    throw new CommandError(
-      EXIT.unhealthy,
-      `other machines can reach replica ${open.join(', ')} without access control, and this version then starts only with listen.client.open`,
-      [
-        'turn access control on first: restart every replica with adminTokenFile',
-        'or set listen.client.open to true as you upgrade each replica, and check with:  synod upgrade check --open',
-      ],
-    );
-  }
   if (session.isJson) session.out.json({ rolling: true });
   else session.out.line('this version can replace the replicas one after the other');
 }

@@ -83,7 +83,6 @@ export async function makePlan({
   // A key that was right at that revision may have been given a TTL since.
   const latest = at === undefined ? undefined : await expiringItems(session, source.prefix);
   const limits = await limitsOf(session);
-  const hasTypes = source.keys.some(({ isLiteral }) => isLiteral) && keepsTypes(limits, session);
   for (const wanted of withStoredNames(source.keys, items, options.upper === true, session.out)) {
     const { key } = wanted;
     if (key.length === 0 || key.length > MAX_KEY_BYTES)
@@ -93,7 +92,7 @@ export async function makePlan({
       );
     const before = others.get(idOf(key));
     others.delete(idOf(key));
-    const after = wanted.isLiteral === true && !hasTypes ? wanted : withType(wanted, before);
+    const after = withType(wanted, before);
     const { contentType, value } = after;
     const isSame =
       before !== undefined &&
@@ -174,15 +173,6 @@ function refuseClashes(changes: readonly Change[], staying: Iterable<Item>, prun
         'to delete the stored key first:  synod del KEY',
       );
   }
-}
-
-/** Until an upgrade is finished, the next put would make a string of a typed key without a word. */
-function keepsTypes(limits: AtomicLimits, session: Session): boolean {
-  if (limits.keepsTypes) return true;
-  session.out.note(
-    'Warning: booleans, numbers, null and lists are stored as strings until the cluster is upgraded. Apply again after:  synod upgrade finish',
-  );
-  return false;
 }
 
 async function expiringItems(session: Session, prefix: string): Promise<Map<string, Item>> {

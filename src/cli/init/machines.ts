@@ -1,7 +1,6 @@
 /** Parses the hosts passed to `synod init`, and builds each machine's configuration. */
 import { isIP } from 'node:net';
 import { isLoopback } from '../../config/loopback.ts';
-import { UNDO_HISTORY } from '../../config/undo-history.ts';
 import { MAX_MEMBERS } from '../../paxos/membership.ts';
 import { UsageError } from '../../process/exit-status.ts';
 
@@ -100,8 +99,6 @@ export function configOf(machine: Machine, members: readonly Member[], hasEtcd: 
     adminTokenFile: 'admin-token',
     tls: { client: own, peer: { ...own, requireCertificate: true } },
     members,
-    // These are the defaults, but not those of 0.8.0, to which a machine may go back.
-    ...UNDO_HISTORY,
     log: { level: 'info' },
   };
 }

@@ -6,8 +6,8 @@ import type { CallOptions, Request } from '../requests.ts';
 import { change, jsonBody } from './call.ts';
 
 export interface Tagged {
-  /** Pass it as `ifMatch` to change only what you have seen. A replica of 0.8.0 sends none. */
-  readonly etag?: string;
+  /** Pass it as `ifMatch` to change only what you have seen. */
+  readonly etag: string;
 }
 
 export interface AdminOptions extends CallOptions, NoteOptions {

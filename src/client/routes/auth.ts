@@ -1,6 +1,5 @@
 /** `client.auth`: access control, and its tokens. */
 import { argument, fields, kind, options, TEXT, WHOLE } from '../arguments.ts';
-import { SynodError } from '../errors.ts';
 import { nameSegment } from '../names.ts';
 import { CALL, DURATION, READ, type ReadOptions } from '../options.ts';
 import type { CallOptions, Request } from '../requests.ts';
@@ -277,13 +276,8 @@ function turn(enabled: boolean, options?: AdminOptions) {
   return returning<AuthChanged & { readonly enabled: boolean }>('enabled', request);
 }
 
-/** A replica of 0.8.0 would remove the limits that are left out. It refuses `partial` instead. */
 function partial(path: string, json: object, options?: MatchOptions): Request {
-  return adminChange({ method: 'PUT', path, query: { partial: true }, json }, options);
-}
-
-export function isPartialRefused(error: unknown): boolean {
-  return error instanceof SynodError && error.problem.parameter === 'partial';
+  return adminChange({ method: 'PUT', path, json }, options);
 }
 
 function tokenPath(name: string): string {

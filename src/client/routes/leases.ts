@@ -204,7 +204,6 @@ export const LOCKS = {
         ticket,
       });
       const prefer = String(stayQueued) === 'true' ? 'stay-queued' : undefined;
-      // It is a header because replicas of 0.8.0 refuse a field that they do not know.
       const named = options.process && { 'synod-process': encodeName(options.process) };
       const headers = { ...body.headers, ...(prefer && { prefer }), ...named };
       const request = writeRequest('POST', lockPath(name), options, { ...body, headers, waitMs });

@@ -7,7 +7,6 @@ import { write, type WriteOptions } from '../request/write.ts';
 import type { Done } from '../response/outcome.ts';
 
 export const CONDITION_HEADERS = ['If-Match', 'If-None-Match', 'Prefer'] as const;
-export const CONDITION_PROBLEMS = ['condition_failed', 'level_too_low'] as const;
 
 /** Like `write`, with the request's condition. */
 export function writeIfMatching(

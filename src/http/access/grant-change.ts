@@ -1,12 +1,10 @@
 /** Changes the fields of a token or user that a request names, and keeps the others. */
 import type { AccessOperation } from '../../kv/access/access-operations.ts';
-import { type GrantField, type Keeping, ratesAfter } from '../../kv/access/kept-fields.ts';
+import type { GrantField, Keeping } from '../../kv/access/kept-fields.ts';
 import type { Rates } from '../../kv/access/rates.ts';
 import type { Rules } from '../../kv/access/rules.ts';
-import { KEPT_FIELDS } from '../../levels/gates.ts';
 import type { HttpExchange } from '../exchange.ts';
 import type { Problem } from '../problem.ts';
-import { readLatest } from '../request/consistency.ts';
 import { invalidJson } from '../request/strict-json.ts';
 import { whenApplied, type WriteOptions } from '../request/write.ts';
 import { writeIfMatching } from './admin-condition.ts';
@@ -51,19 +49,11 @@ export function changeGrant(
     if (grant === undefined) exchange.refuse(notFound());
     else exchange.respondJson(200, revision, `{${jsonOf(grant)},"revision":${revision}}`);
   };
-  const replace = (grant: Grant): void =>
-    writeIfMatching(exchange, operationOf(grant), options, ({ revision }) =>
-      respond(grant, revision),
+  if (keeps.length === 0)
+    return writeIfMatching(exchange, operationOf(given), options, ({ revision }) =>
+      respond(given, revision),
     );
-  if (keeps.length === 0) return replace(given);
-  if (exchange.context.replica.status().level >= KEPT_FIELDS)
-    return writeIfMatching(exchange, operationOf({ ...given, keeps }), options, ({ revision }) =>
-      whenApplied(exchange, revision, options, () => respond(find(), revision)),
-    );
-  // Below that level, an operation replaces everything, so it gets the values of the moment.
-  readLatest(exchange, () => {
-    const before = find();
-    if (before === undefined) return exchange.refuse(notFound());
-    replace({ rules: named.rules ?? before.rules, ...ratesAfter(before, { ...given, keeps }) });
-  });
+  writeIfMatching(exchange, operationOf({ ...given, keeps }), options, ({ revision }) =>
+    whenApplied(exchange, revision, options, () => respond(find(), revision)),
+  );
 }

@@ -25,7 +25,7 @@ import {
 import { MAX_USER_NAME_BYTES } from '../../kv/access/users.ts';
 import { compareKeys, isPrefix, type Key, keyFromText } from '../../kv/key.ts';
 import { notice } from '../../notices/notice.ts';
-import { CONDITION_HEADERS, CONDITION_PROBLEMS, writeIfMatching } from './admin-condition.ts';
+import { CONDITION_HEADERS, writeIfMatching } from './admin-condition.ts';
 import { jsonExpiry, jsonRemaining, parseRenewal, RENEWAL_PARAMETERS } from './expiry-fields.ts';
 import { changeGrant } from './grant-change.ts';
 import { lacksRight } from './refusals.ts';
@@ -122,8 +122,7 @@ const CHANGE_PROBLEMS = [
 const GRANT_PARAMETERS = {
   partial: {
     type: 'flag',
-    description:
-      'Makes a replica of 0.8.0 refuse the request, instead of removing the limits that are left out.',
+    description: 'Has no effect. The client of 0.9.0 sends it.',
   },
   ...WRITE_PARAMETERS,
 } as const;
@@ -211,7 +210,7 @@ const CHANGE_TOKEN = {
   responses: {
     200: jsonResponse(changedTokenSchema, 'The token was changed.'),
   },
-  problems: [...CHANGE_PROBLEMS, ...JSON_PROBLEMS, ...CONDITION_PROBLEMS, 'token_not_found'],
+  problems: [...CHANGE_PROBLEMS, ...JSON_PROBLEMS, 'condition_failed', 'token_not_found'],
   example: { rest: 'ci', headers: JSON_TYPE, body: `{${RULES}}` },
 } as const satisfies RouteSpec;
 
@@ -228,7 +227,7 @@ const RENEW_TOKEN = {
   responses: {
     200: jsonResponse(issuedTokenSchema, 'The token with its new secret.'),
   },
-  problems: [...CHANGE_PROBLEMS, ...NO_BODY_PROBLEMS, ...CONDITION_PROBLEMS, 'token_not_found'],
+  problems: [...CHANGE_PROBLEMS, ...NO_BODY_PROBLEMS, 'condition_failed', 'token_not_found'],
   example: { rest: 'ci' },
 } as const satisfies RouteSpec;
 
@@ -243,7 +242,7 @@ const DELETE_TOKEN = {
   responses: {
     200: jsonResponse(deletedTokenSchema, 'The token is revoked.'),
   },
-  problems: [...CHANGE_PROBLEMS, ...NO_BODY_PROBLEMS, ...CONDITION_PROBLEMS, 'token_not_found'],
+  problems: [...CHANGE_PROBLEMS, ...NO_BODY_PROBLEMS, 'condition_failed', 'token_not_found'],
   example: { rest: 'ci' },
 } as const satisfies RouteSpec;
 
@@ -278,7 +277,7 @@ const USER_RATES = {
   responses: {
     200: jsonResponse(changedUserSchema, 'The rates apply.'),
   },
-  problems: [...CHANGE_PROBLEMS, ...JSON_PROBLEMS, ...CONDITION_PROBLEMS, 'user_not_found'],
+  problems: [...CHANGE_PROBLEMS, ...JSON_PROBLEMS, 'condition_failed', 'user_not_found'],
   example: { rest: 'ann', headers: JSON_TYPE, body: '{"ratePerSecond":50,"bytesPerSecond":65536}' },
 } as const satisfies RouteSpec;
 

@@ -144,8 +144,7 @@ const remaining = durationText
 
 export const etag = z
   .string()
-  .optional()
-  .describe('send it in quotes as `If-Match`, to change only what you have seen; absent in 0.8.0');
+  .describe('send it in quotes as `If-Match`, to change only what you have seen');
 
 const tokenShape = { name, rules: toldRules, ...RATES };
 

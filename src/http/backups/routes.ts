@@ -45,7 +45,7 @@ const RECORD = {
   responses: {
     200: jsonResponse(backupRecordedSchema, 'The backup was recorded.'),
   },
-  problems: [...WRITE_PROBLEMS, ...JSON_PROBLEMS, 'level_too_low', 'too_many_destinations'],
+  problems: [...WRITE_PROBLEMS, ...JSON_PROBLEMS, 'too_many_destinations'],
   example: { headers: JSON_TYPE, body: '{"ageMs":2000}' },
 } as const satisfies RouteSpec;
 
@@ -77,7 +77,7 @@ const RETIRE = {
   id: 'retireDestination',
   summary: 'Stop expecting backups at a destination',
   description: 'Its files stay. A schedule that still runs adds it again.',
-  problems: [...WRITE_PROBLEMS, ...NO_BODY_PROBLEMS, 'level_too_low', 'destination_not_found'],
+  problems: [...WRITE_PROBLEMS, ...NO_BODY_PROBLEMS, 'destination_not_found'],
   example: { query: '?name=tape' },
 } as const satisfies RouteSpec;
 

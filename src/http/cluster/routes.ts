@@ -150,7 +150,7 @@ const COMPACT = {
   responses: {
     200: jsonResponse(compactDoneSchema, 'The history was compacted.'),
   },
-  problems: [...WRITE_PROBLEMS, ...JSON_PROBLEMS, 'future_revision', 'compacted', 'level_too_low'],
+  problems: [...WRITE_PROBLEMS, ...JSON_PROBLEMS, 'future_revision', 'compacted'],
   example: { headers: JSON_TYPE, body: '{"revision":1}' },
 } as const satisfies RouteSpec;
 

@@ -56,7 +56,6 @@ export const PUT = {
     ...CONDITION_PROBLEMS,
     ...BODY_PROBLEMS,
     'lease_expired',
-    'level_too_low',
     'disk_full',
     'memory_full',
     'quota_exceeded',

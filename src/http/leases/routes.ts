@@ -104,13 +104,7 @@ const GRANT = {
       content: { 'application/json': { type: 'json', schema: leaseSchema } },
     },
   },
-  problems: [
-    ...WRITE_PROBLEMS,
-    ...JSON_PROBLEMS,
-    'too_many_leases',
-    'lease_exists',
-    'level_too_low',
-  ],
+  problems: [...WRITE_PROBLEMS, ...JSON_PROBLEMS, 'too_many_leases', 'lease_exists'],
   example: { headers: JSON_TYPE, body: '{"ttl":"10s"}' },
 } as const satisfies RouteSpec;
 

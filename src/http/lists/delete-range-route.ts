@@ -59,7 +59,6 @@ export const DELETE_RANGE = {
     'invalid_key',
     'too_many_keys',
     'result_too_large',
-    'level_too_low',
   ],
   example: { query: '?prefix=user/' },
 } as const satisfies RouteSpec;

@@ -99,7 +99,6 @@ const ACQUIRE = {
     'lock_held',
     'lock_queue_full',
     'too_many_leases',
-    'level_too_low',
   ],
   problemHeaders: { 409: ['Retry-After'] },
   example: {

@@ -51,7 +51,7 @@ export const lockAcquiredSchema = z
   .describe('A lock that was acquired.')
   .register(COMPONENTS, { id: 'LockAcquired' });
 
-/** Who holds a lock. Both need level 9. */
+/** Who holds a lock. */
 export const CLAIM_FIELDS = {
   author: authorSchema.optional(),
   process: z.string().optional().describe('the `Synod-Process` of the holder of the lock'),

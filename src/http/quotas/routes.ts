@@ -5,11 +5,7 @@ import { mayReadAccess, mayReadCluster, mayReadRange, type Rules } from '../../k
 import { rangeOfPrefix } from '../../kv/key-range.ts';
 import { compareKeys, type Key } from '../../kv/key.ts';
 import { MAX_QUOTA_PREFIX_BYTES } from '../../kv/quotas/quota.ts';
-import {
-  CONDITION_HEADERS,
-  CONDITION_PROBLEMS,
-  writeIfMatching,
-} from '../access/admin-condition.ts';
+import { CONDITION_HEADERS, writeIfMatching } from '../access/admin-condition.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { expectNoBody, readJson } from '../request/body.ts';
 import { consistencyHeaders, parseReadOptions, readWith } from '../request/consistency.ts';
@@ -60,7 +56,7 @@ const CHANGE_PROBLEMS = [
   ...UNSUPPORTED_CONDITION_PROBLEMS,
   ...NOT_DONE,
   ...OUTCOME_UNKNOWN,
-  ...CONDITION_PROBLEMS,
+  'condition_failed',
 ] as const;
 
 const LIST = {

@@ -7,7 +7,6 @@
  */
 import type { Put } from '../../kv/operation.ts';
 import type { Transaction } from '../../kv/transactions/transaction.ts';
-import { KEPT_TYPES } from '../../levels/gates.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { Problem } from '../problem.ts';
 import { notDone } from '../response/outcome.ts';
@@ -59,15 +58,13 @@ export function prefersToStayQueued({ headers: { prefer } }: HttpExchange): bool
   return prefer !== undefined && STAY_QUEUED.test(prefer);
 }
 
-/** Marks a write that prefers `exact-type`. Below the level that keeps types, every type is exact. */
+/** Marks a write that prefers `exact-type`. */
 export function withPreferredType<Write extends Put | Transaction>(
-  { context, headers: { prefer } }: HttpExchange,
+  { headers: { prefer } }: HttpExchange,
   write: Write,
 ): Write {
   const isExact = prefer !== undefined && EXACT_TYPE.test(prefer);
-  return isExact && context.replica.status().level >= KEPT_TYPES
-    ? { exactType: true, ...write }
-    : write;
+  return isExact ? { exactType: true, ...write } : write;
 }
 
 /** Parses `Prefer: wait` into ms, capped at `maxMs`. Returns 0 if it is absent. */

@@ -17,7 +17,6 @@ import {
   type RouteSpec,
   UTF8_TYPES,
 } from '../route-spec.ts';
-import { limitsInForce } from '../limits.ts';
 import { parseQuery } from '../request/query.ts';
 import { limitsSchema, liveSchema, openApiSchema, readySchema, trafficSchema } from './schemas.ts';
 import { EVENTS, serveEvents } from './events-route.ts';
@@ -213,10 +212,7 @@ function respondWithReadiness(exchange: HttpExchange, verbose: boolean): void {
 function serveLimits(exchange: HttpExchange): void {
   const { context } = exchange;
   expectNoInput(exchange);
-  const limits = {
-    ...context.otherLimits,
-    ...limitsInForce(context.limits, context.replica.status().level),
-  };
+  const limits = { ...context.otherLimits, ...context.limits };
   exchange.respondJson(200, context.replica.revision, JSON.stringify(limits));
 }
 

@@ -5,13 +5,12 @@ import type { Action, Transaction } from '../../kv/transactions/transaction.ts';
 import { unreachable } from '../../runtime/assert.ts';
 import type { Steps } from '../../api/admission/turns.ts';
 import type { HttpExchange } from '../exchange.ts';
-import { limitsInForce, PARTS_AT_ANY_LEVEL } from '../limits.ts';
 import { readJsonWith } from '../request/body.ts';
 import { jsonKeyField } from '../request/key-encoding.ts';
 import type { TtlOf } from '../leases/time-left.ts';
 import { redirectsToLeader, withPreferredType } from '../request/prefer-header.ts';
 import { parseQuery, WRITE_PARAMETERS } from '../request/query.ts';
-import { countPartsIn, parseNote, parseTransaction } from './transaction-body.ts';
+import { parseNote, parseTransaction } from './transaction-body.ts';
 import { readOrWrite } from './plain-reads.ts';
 import { checkTransaction } from './transaction-shape.ts';
 import { parseWriteOptions } from '../request/write.ts';
@@ -60,7 +59,6 @@ const TRANSACT = {
     'lease_expired',
     'not_a_number',
     'key_absent',
-    'level_too_low',
     'too_many_scanned',
     'transaction_too_large',
     'result_too_large',
@@ -111,10 +109,7 @@ function serveTransaction(exchange: HttpExchange): void {
   function* parse(body: unknown): Steps<Parsed> {
     const json = yield* checkTransaction(body);
     yield;
-    // The status is too costly to make for each small transaction.
-    const isSmall = countPartsIn(json) <= PARTS_AT_ANY_LEVEL;
-    const inForce = isSmall ? limits : limitsInForce(limits, context.replica.status().level);
-    const transaction = yield* parseTransaction(json, inForce);
+    const transaction = yield* parseTransaction(json, limits);
     const note = parseNote(json, writeOptions.note);
     yield;
     return { transaction, note };

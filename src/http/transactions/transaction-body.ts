@@ -63,7 +63,7 @@ export function parseNote({ note }: TransactionJson, inQuery?: string): string |
   return bytes;
 }
 
-export function countPartsIn(json: TransactionJson): number {
+function countPartsIn(json: TransactionJson): number {
   const actions = [...json.then, ...(json.else ?? [])];
   let count = (json.if?.length ?? 0) + actions.length;
   for (const action of actions) if (action.op === 'txn') count += countPartsIn(action);

@@ -73,7 +73,6 @@ export const UNDO_PLAN = {
     'key_too_long',
     'compacted',
     'future_revision',
-    'level_too_low',
     'internal',
   ],
   example: { query: '?from=2' },

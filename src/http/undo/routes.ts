@@ -54,7 +54,6 @@ const MOMENT = {
     'ambiguous_time',
     'compacted',
     'future_revision',
-    'level_too_low',
   ],
   example: {},
 } as const satisfies RouteSpec;

@@ -112,7 +112,7 @@ export interface GenesisRefused {
   readonly type: 'genesisRefused';
   readonly clusterId: string;
   readonly reason: string;
-  /** Sent in reply to `introduce`, from `REFUSAL_CODES` on. */
+  /** Sent in reply to `introduce`. */
   readonly reasonCode?: Notice;
 }
 

@@ -64,11 +64,8 @@ export function useCheckedChange<Thing extends Tagged>(
     try {
       return await send(call);
     } catch (error) {
-      const code = error instanceof SynodError ? error.code : undefined;
-      if (code !== 'condition_failed' && code !== 'level_too_low') throw error;
+      if (!(error instanceof SynodError) || error.code !== 'condition_failed') throw error;
       const now = await read();
-      // During an upgrade the cluster cannot check the condition, so this read has to do.
-      if (code === 'level_too_low' && now?.etag === seen?.etag) return send(unconditional(call));
       if (now !== undefined) subject.onChanged(now, seen);
       found.value = { name, now, conflicts: conflicts + 1 };
       return undefined;
@@ -78,11 +75,6 @@ export function useCheckedChange<Thing extends Tagged>(
   const condition = seen === undefined ? { ifAbsent: true } : { ifMatch: seen.etag };
   const options = { ...condition, note: noteOf(note.value) };
   return { seen, conflicts, note, options, send: sendChecked };
-}
-
-function unconditional<Result>(call: Call<Result>): Call<Result> {
-  const headers = { ...call.headers, 'if-match': undefined, 'if-none-match': undefined };
-  return { ...call, headers };
 }
 
 interface AuditNoteProps {

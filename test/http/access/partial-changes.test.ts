@@ -9,9 +9,8 @@ const NARROW = [{ allow: 'read', keys: 'narrow/' }] as const;
 const RATES = { ratePerSecond: 50, bytesPerSecond: 1_000 };
 const etag = expect.any(String);
 
-async function setUp(level: number) {
+async function setUp() {
   const { replica, url } = await startStore({}, { adminToken: ADMIN });
-  replica.level = level;
   await turnOn(replica);
   const ask = async (method: string, path: string, body?: object) => {
     const headers = { Authorization: `Bearer ${ADMIN}`, 'Content-Type': 'application/json' };
@@ -25,9 +24,9 @@ async function setUp(level: number) {
   return { ask, replica };
 }
 
-describe.each([8, 9])('at level %i', (level) => {
+describe('a change of some fields', () => {
   test('a token keeps what is left out, and null removes a limit', async () => {
-    const { ask } = await setUp(level);
+    const { ask } = await setUp();
     for (const [body, rates] of [
       [{ rules: NARROW }, RATES],
       [{ ratePerSecond: 7 }, { ...RATES, ratePerSecond: 7 }],
@@ -41,7 +40,7 @@ describe.each([8, 9])('at level %i', (level) => {
   });
 
   test('so does a user', async () => {
-    const { ask } = await setUp(level);
+    const { ask } = await setUp();
     for (const [body, rates] of [
       [{ ratePerSecond: 50 }, { ratePerSecond: 50 }],
       [{ bytesPerSecond: 1_000 }, RATES],
@@ -60,13 +59,13 @@ describe.each([8, 9])('at level %i', (level) => {
     ['/tokens/none', { ratePerSecond: 1 }, 'token_not_found'],
     ['/users/none/rates', { ratePerSecond: 1 }, 'user_not_found'],
   ])('%s refuses %j', async (path, body, code) => {
-    const { ask } = await setUp(level);
+    const { ask } = await setUp();
     expect(await ask('PUT', path, body)).toMatchObject({ code });
   });
 });
 
 test('a new rate does not bring back a right that is revoked just before its slot', async () => {
-  const { ask, replica } = await setUp(9);
+  const { ask, replica } = await setUp();
   const write = replica.write.bind(replica);
   replica.write = (operation, options, done) =>
     write({ type: 'tokenChange', name: 'web', rules: NARROW, ...RATES }, options, () =>

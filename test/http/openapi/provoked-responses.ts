@@ -218,11 +218,6 @@ const ORDER: Readonly<Record<number, ResponseSetup>> = {
   200: { prepare: planned },
   409: {},
 };
-const TOO_LOW: ResponseSetup = {
-  prepare: (replica) => {
-    replica.plannedWrites.push({ type: 'notApplied', reason: 'levelTooLow' });
-  },
-};
 const OUTDATED: ResponseSetup = { headers: { 'If-Match': '"999"' } };
 const tooMany = (type: 'tooManyQuotas' | 'tooManyDestinations'): ResponseSetup => ({
   prepare: (replica) => {
@@ -259,7 +254,6 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
     200: { prepare: greeting },
     201: {},
     404: { query: '?lease=999' },
-    409: TOO_LOW,
   },
   getKey: {
     200: { prepare: greeting },
@@ -285,7 +279,6 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
   listKeys: { 200: { prepare: twice }, 410: { prepare: compacted, query: '?revision=1' } },
   deleteRange: {
     200: { prepare: greeting },
-    409: TOO_LOW,
     413: {
       query: '?prefix=&all',
       prepare: (replica) => {
@@ -306,7 +299,7 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
   },
   compact: {
     200: { prepare: greeting },
-    409: TOO_LOW,
+    409: { body: '{"revision":999}' },
     410: {
       prepare: (replica) => {
         greeting(replica);
@@ -363,7 +356,7 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
   setUserRates: { 412: OUTDATED, 200: { prepare: withUser }, 404: {}, 409: { isAnonymous: true } },
   listQuotas: { 200: {} },
   setQuota: { 412: OUTDATED, 200: {}, 409: tooMany('tooManyQuotas') },
-  deleteQuota: { 412: OUTDATED, 200: { prepare: withQuota }, 404: {}, 409: TOO_LOW },
+  deleteQuota: { 412: OUTDATED, 200: { prepare: withQuota }, 404: {} },
   backup: {
     200: { prepare: backedUp },
   },
@@ -379,7 +372,7 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
   },
   recordBackup: { 200: {}, 409: tooMany('tooManyDestinations') },
   expectBackups: { 200: {}, 409: tooMany('tooManyDestinations') },
-  retireDestination: { 200: { prepare: withDestination }, 404: {}, 409: TOO_LOW },
+  retireDestination: { 200: { prepare: withDestination }, 404: {} },
   moment: {
     200: {},
     409: AMBIGUOUS,
@@ -405,11 +398,6 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
       },
     },
     200: { prepare: twice },
-    409: {
-      prepare: (replica) => {
-        replica.plannedGrants.push({ type: 'refused', reason: 'levelTooLow' });
-      },
-    },
     410: { prepare: compacted },
   },
   readLog: { 200: { prepare: twice }, 410: { prepare: compacted } },

@@ -6,7 +6,7 @@ import type { clientViewOf } from './client-view.ts';
 
 export const FOLDER = 'test/released/unapplied';
 export const FIRST_PORT = 22_800;
-export const CLUSTERS = [1, 2, 3, 4, 5, 6, 7, 8]
+export const CLUSTERS = [1, 2, 3, 4, 5, 6, 7, 8, 9]
   .map((level) => `level-${level}`)
   .concat('migrating');
 

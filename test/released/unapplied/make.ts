@@ -13,6 +13,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { brotliCompressSync, constants } from 'node:zlib';
 import type { ReplicaProcess } from '../../../src/dev/processes/replica-process.ts';
 import { waitFor } from '../../../src/dev/processes/wait.ts';
+import { BOOLEAN_TYPE } from '../../../src/kv/literal-types.ts';
 import { isHigher } from '../../../src/paxos/ballot.ts';
 import { readSurvivingVotes } from '../../../src/recovery/surviving-log.ts';
 import { openLevelDatabase } from '../../../src/storage/database/level-database.ts';
@@ -51,6 +52,7 @@ const COMMITS = [
   '7c04b8f4',
   '9596f204',
   '587d6594',
+  'e43089eb',
 ];
 const TTL = '80000h';
 /** A cluster is killed before its next flush, and a lone leader waits for the others to start. */
@@ -100,7 +102,8 @@ function tracing(level: number): Edit {
     if (hash.length === 16) result.hash = hash;
     console.log('applied ' + JSON.stringify(result));
   }`;
-  return [`${replicaFolderOf(level)}/applier.js`, 'onApplied(slot, work.system);', code];
+  const folder = level < 9 ? replicaFolderOf(level) : 'applier';
+  return [`${folder}/applier.js`, 'onApplied(slot, work.system);', code];
 }
 
 const scratch = mkdtempSync(join(tmpdir(), 'synod-make-'));
@@ -352,6 +355,13 @@ async function workAndKill(cluster: Cluster): Promise<void> {
     headers: { Fence: `office=${fence}` },
   });
   await cluster.chain('renewals');
+  if (level >= 8) {
+    const headers = { 'Content-Type': BOOLEAN_TYPE };
+    for (const value of ['false', 'auto', 'n/a']) {
+      await cluster.put('flag', 'true', { headers });
+      await cluster.put('flag', value);
+    }
+  }
   if (hasBulkDelete(level)) await deleteInBulk(cluster);
 
   // The first waiter's replica is dead, and cannot take it from the queue.

@@ -226,9 +226,3 @@ test('with read leases nobody rests', () => {
   world.runMs(SETTLED_MS);
   expect(resting(world)).toEqual([]);
 });
-
-test('a cluster of the last release does not rest', () => {
-  const world = new CalmWorld(3, {}, 0, '0.8.0').start();
-  world.runMs(SETTLED_MS);
-  expect(resting(world)).toEqual([]);
-});

@@ -52,12 +52,11 @@ function upgrade(world: CalmWorld, replicas = world.replicas): void {
 
 describe('a version', () => {
   test.each([
-    ['0.7.9', 1],
-    ['0.8.0', 8],
-    ['0.8.9', 8],
-    ['0.9.0-rc.1', 9],
+    ['0.8.9', 1],
     ['0.9.0', 9],
-    ['0.10.0', NEWEST_LEVEL],
+    ['0.9.9', 9],
+    ['0.10.0-rc.1', 10],
+    ['0.10.0', 10],
     ['1.0.0', NEWEST_LEVEL],
     ['', 1],
     ['unknown', 1],
@@ -70,32 +69,34 @@ describe('a version', () => {
 
 describe('an upgrade', () => {
   test('cannot be finished while a member runs an old version or does not answer', () => {
-    const old = [memberWith(1, '0.9.0'), memberWith(2, '0.8.0'), memberWith(3, '')];
-    expect(levelProblem(old, 9)?.text).toMatch(/replica 2 runs version 0\.8\.0.*0\.9\.0 or later/);
-    expect(levelProblem(old, 9)?.text).toContain('replica 3 runs version unknown');
-    const silent = [memberWith(1, '0.9.0'), memberWith(2, '0.9.0', false)];
-    expect(levelProblem(silent, 9)?.text).toContain('replica 2 does not answer');
-    expect(levelProblem([memberWith(1, '0.9.0')], 9)).toBeUndefined();
+    const old = [memberWith(1, '0.10.0'), memberWith(2, '0.9.0'), memberWith(3, '')];
+    expect(levelProblem(old, 10)?.text).toMatch(
+      /replica 2 runs version 0\.9\.0.*0\.10\.0 or later/,
+    );
+    expect(levelProblem(old, 10)?.text).toContain('replica 3 runs version unknown');
+    const silent = [memberWith(1, '0.10.0'), memberWith(2, '0.10.0', false)];
+    expect(levelProblem(silent, 10)?.text).toContain('replica 2 does not answer');
+    expect(levelProblem([memberWith(1, '0.10.0')], 10)).toBeUndefined();
   });
 
   test('causes a warning until it is finished', () => {
-    const members = [memberWith(1, '0.9.0'), memberWith(2, '0.9.0')];
-    expect(levelWarning(8, members)?.text).toContain(
+    const members = [memberWith(1, '0.10.0'), memberWith(2, '0.10.0')];
+    expect(levelWarning(9, members)?.text).toContain(
       'finish the upgrade with "synod upgrade finish"',
     );
-    expect(levelWarning(8, [...members, memberWith(3, '0.8.0')])?.text).toContain('replica 3');
+    expect(levelWarning(9, [...members, memberWith(3, '0.9.0')])?.text).toContain('replica 3');
     expect(levelWarning(NEWEST_LEVEL, members)).toBeUndefined();
   });
 
   test('is finished by one call to any replica, which may be repeated', () => {
-    const world = new CalmWorld(3, {}, 0, '0.8.0').start();
+    const world = new CalmWorld(3, {}, 0, '0.9.0').start();
     const levels = (): number[] => world.replicas.map(({ host }) => host?.status().level ?? 0);
-    expect(levels()).toEqual([8, 8, 8]);
+    expect(levels()).toEqual([9, 9, 9]);
     const [follower = 0] = world.followers;
     expect(order(world, follower, false)).toMatchObject({ type: 'refused' });
     upgrade(world);
     expect(order(world, world.leader, true)).toMatchObject({ type: 'planned' });
-    expect(levels()).toEqual([8, 8, 8]);
+    expect(levels()).toEqual([9, 9, 9]);
     const [other = 0] = world.followers;
     expect(order(world, other, false)).toMatchObject({ type: 'changed' });
     world.until(() => levels().every((level) => level === NEWEST_LEVEL), 'the new level');
@@ -112,28 +113,28 @@ describe('an upgrade', () => {
   });
 
   test.each([
-    ['the leader', 'went back', 'runs version 0.8.0'],
+    ['the leader', 'went back', 'runs version 0.9.0'],
     ['the leader', 'died', 'does not answer'],
-    ['a follower', 'went back', 'runs version 0.8.0'],
+    ['a follower', 'went back', 'runs version 0.9.0'],
     ['a follower', 'died', 'does not answer'],
   ])('is refused by %s if a member %s a moment ago', (asked, fate, reason) => {
-    const world = new CalmWorld(3, {}, 0, '0.8.0').start();
+    const world = new CalmWorld(3, {}, 0, '0.9.0').start();
     upgrade(world);
     const { leader } = world;
     const [follower = 0, other = 0] = world.followers;
     const replica = world.replica(other);
     replica.crash();
-    replica.version = '0.8.0';
+    replica.version = '0.9.0';
     if (fate === 'went back') replica.start();
     expect(order(world, asked === 'the leader' ? leader : follower, false)).toMatchObject({
       type: 'refused',
       reason: expect.stringContaining(`replica ${other} ${reason}`),
     });
-    expect(world.host(leader).status().level).toBe(8);
+    expect(world.host(leader).status().level).toBe(9);
   });
 
   test('is not relayed to a leader on the old version that is removed meanwhile', () => {
-    const world = new CalmWorld(3, {}, 0, '0.8.0').start();
+    const world = new CalmWorld(3, {}, 0, '0.9.0').start();
     const { leader } = world;
     const [follower = 0, other = 0] = world.followers;
     upgrade(world, [world.replica(follower), world.replica(other)]);
@@ -145,7 +146,7 @@ describe('an upgrade', () => {
   });
 
   test('is noted in the directory before the log contains anything that an old version cannot read', () => {
-    const world = new CalmWorld(3, {}, 0, '0.8.0').start();
+    const world = new CalmWorld(3, {}, 0, '0.9.0').start();
     upgrade(world);
     const stopAt = world.host(world.leader).status().chosenUpTo + 1;
     const holdsStop = ({ host }: SimulatedReplica): boolean =>
@@ -160,12 +161,12 @@ describe('an upgrade', () => {
       return world.replicas.every(({ host }) => host?.status().level === NEWEST_LEVEL);
     }, 'the new level');
     // Each replica accepted the stop before it learned that it was chosen.
-    expect([...seen].toSorted()).toEqual([8, NEWEST_LEVEL].map((of) => `${of} in ${NEWEST_LEVEL}`));
+    expect(seen).toEqual(new Set([9, NEWEST_LEVEL].map((of) => `${of} in ${NEWEST_LEVEL}`)));
   });
 
   test('is noted in the directory before the replica adopts the state of a peer', () => {
     const logMargins = { slots: 3, bytes: 1e9, ageMs: 1e9, chainBytes: 0, heldBytes: 0 };
-    const world = new CalmWorld(3, { trimMs: 10, flushMs: 10, logMargins }, 0, '0.8.0').start();
+    const world = new CalmWorld(3, { trimMs: 10, flushMs: 10, logMargins }, 0, '0.9.0').start();
     upgrade(world);
     const [away = 0] = world.followers;
     const replica = world.replica(away);
@@ -178,7 +179,7 @@ describe('an upgrade', () => {
       return role?.name === 'leader' && role.stop !== undefined;
     }, 'the stop');
     replica.crash();
-    expect(replica.directory.level).toBe(8);
+    expect(replica.directory.level).toBe(9);
     expect(world.answered(raised)).toMatchObject([{ type: 'changed' }]);
     const leads = (): boolean =>
       world.replicas.some(({ host }) => host?.status().role === 'leader');

@@ -18,7 +18,7 @@ export function statusOf(id: number, fields: Partial<MemberStatus> = {}): Member
     stateHash: null,
     disk: 'ok',
     memory: 'ok',
-    version: '0.8.0',
+    version: '0.9.0',
     readLeaseMs: 0,
     holdsReadLease: false,
     priority: 0,

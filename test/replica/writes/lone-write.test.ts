@@ -88,10 +88,3 @@ test("a follower that misses the leader's vote still gets its result", () => {
   world.network.cut([]);
   expect(world.answered(written)).toMatchObject([{ type: 'applied' }]);
 });
-
-test('the last release is sent no field that it does not know', () => {
-  const { follower, world } = start('0.8.0');
-  const messages = messagesOfPut(world, follower);
-  expect(messages.find(({ type }) => type === 'forward')).not.toHaveProperty('applies');
-  expect(typesOf(messages)).toContain('forwarded');
-});

@@ -1,6 +1,7 @@
 /** Keys, transactions and their history. */
 // oxlint-disable no-thenable -- the name is the API's, and none of these objects is awaited
 import { expect } from 'vitest';
+import { BOOLEAN_TYPE } from '../../../src/kv/literal-types.ts';
 import type { Feature } from './feature.ts';
 
 const singleKeys: Feature = {
@@ -20,6 +21,27 @@ const singleKeys: Feature = {
       const binary = `kv?key64=${Buffer.from(`\xff${name}`, 'latin1').toString('base64url')}`;
       await call(`PUT ${binary}`, 201, name);
       expect(await call(`GET ${binary}`, 200)).toBe(name);
+    },
+  }),
+};
+
+const typedValues: Feature = {
+  begin: () => ({
+    async atEach({ call, name }) {
+      const path = `kv/typed/${name}`;
+      await call(`PUT ${path}`, 201, 'true', { 'Content-Type': BOOLEAN_TYPE });
+      await call(`PUT ${path}`, 200, 'false');
+      const { prev } = await call(`PUT ${path}?prev`, 200, 'auto', { Prefer: 'exact-type' });
+      expect(prev).toMatchObject({ value: 'false', contentType: BOOLEAN_TYPE });
+    },
+  }),
+};
+
+const largeTransactions: Feature = {
+  begin: () => ({
+    async atChanged({ call }) {
+      const then = Array.from({ length: 1_200 }, () => ({ op: 'get', key: 'absent' }));
+      expect((await call('POST txn', 200, { then })).results).toHaveLength(then.length);
     },
   }),
 };
@@ -150,6 +172,8 @@ const longKeys: Feature = {
 
 export const KEY_FEATURES = [
   singleKeys,
+  typedValues,
+  largeTransactions,
   longValues,
   idempotencyKeys,
   transactions,

@@ -69,4 +69,13 @@ const tickets: Feature = {
   }),
 };
 
-export const LEASE_FEATURES = [leases, locks, tickets];
+const namedHolders: Feature = {
+  begin: () => ({
+    async atEach({ call, name }) {
+      await call(`POST locks/named-${name}`, 201, HOUR, { 'Synod-Process': name });
+      expect(await call(`GET locks/named-${name}`, 200)).toMatchObject({ process: name });
+    },
+  }),
+};
+
+export const LEASE_FEATURES = [leases, locks, tickets, namedHolders];

@@ -13,7 +13,7 @@ async function issue(call: Call, name: string, ttl?: string) {
 }
 
 const tokens: Feature = {
-  async begin(call, { release }) {
+  async begin(call) {
     const [web, revoked] = [await issue(call, 'web'), await issue(call, 'revoked')];
     await call('DELETE access/tokens/revoked', 200);
     return {
@@ -23,8 +23,6 @@ const tokens: Feature = {
         await call('PUT kv/foreign', '403 forbidden', 'x', web);
         await call(put, '401 unauthorized', 'x', revoked);
         const own = await issue(call, name);
-        // A follower of 0.3.0 refuses a token that it has not applied yet. A read lets it catch up.
-        if (release.version === '0.3.0') await call(`GET kv/app/${name}`, 200);
         await call(put, 200, 'x', own);
         await call(`PUT access/tokens/${name}`, 200, { rules: [{ allow: 'read', keys: 'app/' }] });
         await call(put, '403 forbidden', 'x', own);
@@ -98,4 +96,18 @@ const ownLeases: Feature = {
   },
 };
 
-export const TEAM_FEATURES = [tokens, expiringTokens, quotas, ownLeases];
+/** A change keeps the fields that it leaves out, and can have a condition. */
+const partialChanges: Feature = {
+  begin: () => ({
+    async atChanged({ call, name }) {
+      const token = `partial-${name}`;
+      await call('POST access/tokens', 201, { name: token, rules, ratePerSecond: 50 });
+      // The client of 0.9.0 sends `partial`.
+      const change = `PUT access/tokens/${token}?partial`;
+      await call(change, '412 condition_failed', { rules: [] }, { 'If-Match': '"1"' });
+      expect(await call(change, 200, { rules: [] })).toMatchObject({ ratePerSecond: 50 });
+    },
+  }),
+};
+
+export const TEAM_FEATURES = [tokens, expiringTokens, quotas, ownLeases, partialChanges];

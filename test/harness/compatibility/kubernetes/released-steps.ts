@@ -49,7 +49,7 @@ export function releasedSteps(operator: Operator): Steps {
       const pods = await operator.ofPods('.metadata.uid');
       await assert.rejects(run(upgrade), /no replica was stopped/);
       assert.deepEqual(await operator.ofPods('.metadata.uid'), pods);
-      await run(`${upgrade},pauseFor=0.9.0`);
+      await run(`${upgrade},pauseFor=0.10.0`);
       await operator.untilVoters(3);
       assert.deepEqual(await identity(), before);
       assert.deepEqual(

@@ -316,7 +316,7 @@ export class ServiceCheck {
     const membership = epoch === 0 ? undefined : ghost.epochs.membershipOf(epoch);
     this.#isRemoved = membership !== undefined && memberOf(membership, id) === undefined;
     this.#text = `replica ${id}, epoch ${epoch}`;
-    this.#isOld = membership !== undefined && levelOf(membership) < 8;
+    this.#isOld = membership !== undefined && levelOf(membership) < 9;
     if (this.#isRemoved) probes.reached('removedAsked');
     if (this.#isOld) probes.reached('oldEpochAsked');
   }

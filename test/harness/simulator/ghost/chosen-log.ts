@@ -223,7 +223,7 @@ export class ChosenLog {
     const { state: access } = this.model.access;
     const epochFrom = command.type === 'stop' ? slot + 1 : before.epochFrom;
     const state = { hash, revision, compactedRevision, timeMs, ballot, epochFrom, access };
-    const isOld = (this.#level ?? this.#firstLevel()) < 8;
+    const isOld = (this.#level ?? this.#firstLevel()) < 9;
     return { slot, commands, revisions, hasMark, isOld, quotas: this.model.quotas, ...state };
   }
 

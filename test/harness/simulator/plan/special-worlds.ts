@@ -205,7 +205,7 @@ export function withVersions(random: Random, plan: Plan): Plan {
 /** The share of the worlds that are not swarm worlds. */
 const FROM_OLD_EPOCH = 0.125;
 /** Those with the legacy store have the most to do. */
-const OLD_LEVELS = [1, 1, 2, 2, 3, 3, 4, 5, 6, 7] as const;
+const OLD_LEVELS = [1, 1, 2, 2, 3, 3, 4, 5, 6, 7, 8] as const;
 
 /** A replica asks its peers for their versions directly, so no such world ends in a chain. */
 export const OLD_EPOCH = { ...ONE_VERSION, ...NO_TURNOVER, endsInChain: false } as const;

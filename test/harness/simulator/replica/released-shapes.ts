@@ -5,8 +5,8 @@
  * Each line is one shape: where it occurs (the name of the field that holds it), its `type` if it
  * has one, and its other members. Those with a question mark are optional.
  */
-export const RELEASED_VERSION = '0.8.0';
-export const RELEASED_LEVEL = 8;
+export const RELEASED_VERSION = '0.9.0';
+export const RELEASED_LEVEL = 9;
 
 const SHAPES = `
 message checkCampaign: epoch ballot
@@ -16,7 +16,7 @@ message promise: epoch ballot chosenUpTo part parts accepted
 message accept: epoch ballot slot command chosenUpTo learners? holders?
 message accepted: epoch ballot slot
 message rejected: epoch ballot promised
-message heartbeat: epoch ballot beat chosenUpTo sentAtMs? fresh? timeMs? grant?
+message heartbeat: epoch ballot beat chosenUpTo sentAtMs? fresh? timeMs? grant? restMs?
 message heard: epoch ballot beat nonce lease? wantsLease?
 message confirmLeader: epoch ballot nonce
 message leaderConfirmed: epoch ballot nonce
@@ -26,14 +26,15 @@ message handOver: epoch ballot to
 message takeOver: epoch ballot chosenUpTo proposedUpTo?
 message status: epoch promised chosenUpTo appliedUpTo stateHash revision floor version suspect disk known memory? slowDiskMs? responseMemory? subscribed? roundTripMs? holdsLease? watched?
 message epochEnded: epoch slot
-message forward: id ballot command remainingMs trace? epoch?
+message forward: id ballot command remainingMs epoch trace? applies?
+message wake: forMs
 message forwarded: id outcome trace? stamp?
 message trace: ballot slot
 message traced: ballot slot heldUs
 message introduce: incarnation to?
 message genesis: membership
 message genesisStored: clusterId
-message genesisRefused: clusterId reason
+message genesisRefused: clusterId reason reasonCode?
 message announce: epoch ballot chosenUpTo
 message confirmRead: epoch ballot nonce
 message readConfirmed: epoch ballot nonce bound?
@@ -157,11 +158,11 @@ lifetime ttl: ttlMs
 clientCommand: id operation idempotency? fence? by? note?
 idempotency: key hash
 fence: name fence
-operation put: key value contentType prev lifetime? condition?
+operation put: key value contentType prev lifetime? condition? exactType?
 operation delete: key prev condition?
 operation deleteRange: prefix
 operation increment: key by condition?
-operation transaction: guards whenMet otherwise?
+operation transaction: guards whenMet otherwise? exactType?
 operation leaseGrant: ttlMs lease?
 operation leaseRenew: lease
 operation leaseRevoke: lease
@@ -170,18 +171,18 @@ operation lockLeave: name waiter givesBack position?
 operation lockRenew: name
 operation lockRelease: name
 operation expire: ballot leases keys responses?
-operation accessBegin:
-operation accessSwitch: isOn
-operation tokenCreate: name rules hash ratePerSecond? ttlMs? bytesPerSecond? isDeclared?
-operation tokenChange: name rules ratePerSecond? bytesPerSecond?
-operation tokenRenew: name hash ttlMs? overlapMs?
-operation tokenDelete: name
+operation accessBegin: condition?
+operation accessSwitch: isOn condition?
+operation tokenCreate: name rules hash ratePerSecond? ttlMs? bytesPerSecond? isDeclared? condition?
+operation tokenChange: name rules ratePerSecond? bytesPerSecond? condition? keeps?
+operation tokenRenew: name hash ttlMs? overlapMs? condition?
+operation tokenDelete: name condition?
 operation compact: revision raises?
 operation firstRevision:
-operation usersChange: change
+operation usersChange: change condition?
 operation recordBackup: wallMs everyMs destination?
-operation quotaSet: prefix maxKeys? maxBytes? keeps?
-operation quotaDelete: prefix
+operation quotaSet: prefix maxKeys? maxBytes? keeps? condition?
+operation quotaDelete: prefix condition?
 condition: ifMatch? ifNoneMatch?
 leases: lease renewals
 keys: key revision
@@ -222,7 +223,7 @@ change roleDelete: role
 change roleGrant: role permission
 change roleRevoke: role permission
 change enable:
-change userRates: user ratePerSecond? bytesPerSecond?
+change userRates: user ratePerSecond? bytesPerSecond? keeps?
 password: recipe hash
 permission: allow key rangeEnd
 ticket: position waiter

@@ -63,7 +63,7 @@ export async function memoryRun(
     ...common,
     api,
     bootNonce: 'b007',
-    version: '0.9.0',
+    version: '0.10.0',
     peerRefusals: () => ({}),
   });
   closing.push(() => server.close());
