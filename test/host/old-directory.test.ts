@@ -87,7 +87,7 @@ test('nothing changes until a quorum runs the new version, and one voter may sta
   });
   bench.versions.set(2, '0.10.0');
   await bench.settle();
-  expect(bench).toMatchObject({ isOpen: true, level: 9 });
+  expect(bench).toMatchObject({ isOpen: true, level: 10 });
   expect([bench.old.waitsFor, holdsLegacyStore(bench.database)]).toEqual([undefined, false]);
   expect(bench.steps.map(({ code, values }) => values.percent ?? code)).toEqual([
     'checking_state',
@@ -177,6 +177,6 @@ test('an engine waits only below level 9', async () => {
 
 test('a directory whose format is raised goes on without its peers', async () => {
   const bench = new Bench();
-  bench.level = 9;
+  bench.level = 10;
   expect((await bench.start({ level: 3 })).isOpen).toBe(true);
 });

@@ -14,12 +14,14 @@ test('the API offers everything that the last release did', () => {
   const today = JSON.parse(
     JSON.stringify(runToEnd(describeApiInSteps(ROUTES, DEFAULT_HTTP_LIMITS, version))),
   );
-  // A defragmentation cuts no history, so no event has that cause.
-  // Every token may read the limits.
-  expect(narrowings(released, today)).toEqual([
-    'GET /v1/limits: status 403 is gone',
-    'HEAD /v1/limits: status 403 is gone',
-    'GET /v1/events: 200: text/event-stream.cause is never "defragment"',
-    'Happening.cause is never "defragment"',
+  // No request needs level 10, and these routes had no other conflict than `level_too_low`.
+  const gone = narrowings(released, today).filter((line) => !line.endsWith('"level_too_low"'));
+  expect(gone).toEqual([
+    'PUT /v1/kv/{key}: status 409 is gone',
+    'DELETE /v1/kv: status 409 is gone',
+    'GET /v1/undo: status 409 is gone',
+    'DELETE /v1/quotas: status 409 is gone',
+    'POST /v1/compact: status 409 is gone',
+    'DELETE /v1/backup/destinations: status 409 is gone',
   ]);
 });

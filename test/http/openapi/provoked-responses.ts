@@ -299,7 +299,6 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
   },
   compact: {
     200: { prepare: greeting },
-    409: { body: '{"revision":999}' },
     410: {
       prepare: (replica) => {
         greeting(replica);
