@@ -20,7 +20,8 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 const LIMIT_MS = 580_000;
 const FILE = `${STANDALONE}.tar.gz`;
 const OLD_FILE = 'synod-0.6.0.tgz';
-const LAST_FILE = 'last.tar.gz';
+/** The last release that upgrades a cluster of 0.6.0 while it serves. */
+const BRIDGE = { commit: '587d6594', version: '0.8.0' };
 
 /** Without an archive, the service takes hourly backups. */
 const BACKUP_SERVICE = blocksOf('backup', 'archive')
@@ -126,7 +127,7 @@ const OLD_CLUSTER = `
   done
   refused ${FILE} 'runs at level 6'
   grep 'With a pause.*systemctl stop synod' refusal
-  grep 'Without a pause.*0.8.0.*upgrade finish' refusal`;
+  grep 'Without a pause.*0.9.0.*upgrade finish' refusal`;
 
 const WITH_A_PAUSE = `
   # Without an answer, the level is not taken for granted.
@@ -153,20 +154,31 @@ const WITH_A_PAUSE = `
   for key in before between after; do synod get $key; done`;
 
 const WITHOUT_A_PAUSE = `
-  install_last() {
+  # install_release FOLDER VERSION: that release's standalone file, with the Node of this one.
+  install_release() {
+    mkdir -p $2
+    tar -xzf ${FILE} -C $2 ${STANDALONE}/bin ${STANDALONE}/libexec
+    cp -r "$1"/global/lib/node_modules/synod/* $2/${STANDALONE}
+    tar -czf $2.tar.gz -C $2 ${STANDALONE}
     for host in $HOSTS; do
-      scp ${LAST_FILE} $host:
-      ssh $host sudo sh $host/install.sh ${LAST_FILE}
+      scp $2.tar.gz $host:
+      ssh $host sudo sh $host/install.sh $2.tar.gz
     done
-    all_run ${LAST_RELEASE.version} libexec/node
+    all_run $2 libexec/node
   }
-  # The standalone file of the last release, with the Node of this one.
-  mkdir last
-  tar -xzf ${FILE} -C last ${STANDALONE}/bin ${STANDALONE}/libexec
-  cp -r "$last"/global/lib/node_modules/synod/* last/${STANDALONE}
-  tar -czf ${LAST_FILE} -C last ${STANDALONE}
-  install_last
-  refused ${FILE} 'runs at level 6'
+  use_script() {
+    for host in $HOSTS; do
+      cp "$1" synod-cluster/$host/install.sh
+      scp -rp synod-cluster/$host $host:
+    done
+  }
+  cp synod-cluster/10.0.0.1/install.sh new-install.sh
+  use_script "$last/global/lib/node_modules/synod/config/install.sh"
+  install_release "$bridge" ${BRIDGE.version}
+  synod upgrade finish --yes
+  install_release "$last" ${LAST_RELEASE.version}
+  use_script new-install.sh
+  refused ${FILE} 'runs at level 8'
   synod upgrade finish --yes
 
   ${blocksOf('upgrading', 'install').join('')}
@@ -183,22 +195,24 @@ const WITHOUT_A_PAUSE = `
   ssh 10.0.0.3 sudo sh 10.0.0.3/install.sh ${NPM_FILE}
   runs 3 synod ${VERSION} bin/node
 
-  install_last
+  install_release "$last" ${LAST_RELEASE.version}
   [ "$(ssh 10.0.0.3 ls /opt/synod | grep -c release-)" = 2 ]
   synod put after 3
   for key in before between after; do synod get $key; done`;
 
 test.for([
   { way: 'with a pause, though a machine is down', script: WITH_A_PAUSE },
-  { way: 'through the last release, and goes back to that', script: WITHOUT_A_PAUSE },
+  { way: 'by way of the last releases, and goes back to the last', script: WITHOUT_A_PAUSE },
 ])('a cluster from the npm file of 0.6.0 is refused, and upgraded $way', ({ script }, { skip }) => {
   const why =
     whyNoMachines() ??
     whyNoStandalone() ??
     whyNoRelease(NPM_ONLY_RELEASE) ??
+    whyNoRelease(BRIDGE.commit) ??
     whyNoRelease(LAST_RELEASE.commit);
   skip(why !== undefined, why);
   const start = `released='${packedRelease(NPM_ONLY_RELEASE)}'; cp -a "$released/global" .
+    bridge='${packedRelease(BRIDGE.commit)}'
     last='${packedRelease(LAST_RELEASE.commit)}'`;
   const options = { count: 3, limitMs: LIMIT_MS, hasNode: true };
   const { stdout } = runOnMachines(temporaryFolder(), [start, OLD_CLUSTER, script], options);

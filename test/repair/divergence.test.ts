@@ -114,16 +114,6 @@ describe('of three replicas', () => {
   });
 });
 
-test('hashes of different formats are not compared', () => {
-  const own = divergence(3);
-  own.applied(1, () => 'c'.repeat(16));
-  const hearBoth = (hash: string): void => [2, 3].forEach((id) => own.hear(id, { slot: 1, hash }));
-  hearBoth('d'.repeat(32));
-  expect([own.latest.hash, own.warning, reasons]).toEqual(['c'.repeat(16), undefined, []]);
-  hearBoth('b'.repeat(16));
-  expect(reasons).toHaveLength(1);
-});
-
 test('of five replicas, three others are a majority and two are not', () => {
   const own = divergence(5);
   own.applied(1, () => 'a');

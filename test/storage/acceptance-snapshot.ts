@@ -1,7 +1,6 @@
 /**
  * Requirements for snapshots on every database: sent in chunks, staged, and installed as a whole.
  */
-import { createHash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { COMPACTION_KEY } from '../../src/kv/revisions.ts';
 import type { Database, Entry } from '../../src/storage/database/database.ts';
@@ -194,21 +193,18 @@ export function testSnapshot(makeDisk: () => Disk): void {
       expect((await openState(target, RECEIVER)).appliedUpTo).toBe(ITEMS);
     });
 
-    it.each(['sha256', 'xxh64'] as const)(
-      'with %s digests is refused if any byte differs',
-      async (digestKind) => {
-        const chunks = await chunksOf(viewOf(sender), 300, digestKind);
-        for (const chunk of chunks.slice(0, 2)) {
-          for (let at = 0; at < chunk.records.length; at += 1) {
-            const records = chunk.records.map((byte, index) => (index === at ? byte ^ 1 : byte));
-            expect(await addAll(staging, [{ ...chunk, records }])).toBe('refused');
-          }
-          expect(await addAll(staging, [chunk])).toBe('more');
+    it('is refused if any byte differs', async () => {
+      const chunks = await chunksOf(viewOf(sender), 300);
+      for (const chunk of chunks.slice(0, 2)) {
+        for (let at = 0; at < chunk.records.length; at += 1) {
+          const records = chunk.records.map((byte, index) => (index === at ? byte ^ 1 : byte));
+          expect(await addAll(staging, [{ ...chunk, records }])).toBe('refused');
         }
-        expect(await addAll(staging, chunks.slice(2))).toBe('complete');
-        expect(await finish(staging)).toBe(true);
-      },
-    );
+        expect(await addAll(staging, [chunk])).toBe('more');
+      }
+      expect(await addAll(staging, chunks.slice(2))).toBe('complete');
+      expect(await finish(staging)).toBe(true);
+    });
 
     it('cannot be continued by another replica', async () => {
       await addAll(staging, (await chunksOf(viewOf(sender), 300)).slice(0, 2));
@@ -330,11 +326,7 @@ function read(view: StateView, after: Uint8Array | undefined, maxBytes: number) 
   });
 }
 
-async function chunksOf(
-  view: StateView,
-  maxBytes: number,
-  digestKind: 'sha256' | 'xxh64' = 'xxh64',
-): Promise<SnapshotChunk[]> {
+async function chunksOf(view: StateView, maxBytes: number): Promise<SnapshotChunk[]> {
   const chunks: SnapshotChunk[] = [];
   let digest = firstDigest(ID, view.slot);
   let after: Uint8Array | undefined;
@@ -344,10 +336,7 @@ async function chunksOf(
     ({ more } = part);
     const records = encodeRecords(part.entries);
     expect(records.equals(part.records ?? records)).toBe(true);
-    digest =
-      digestKind === 'xxh64'
-        ? nextDigest(digest, records)
-        : createHash('sha256').update(digest, 'hex').update(records).digest('hex');
+    digest = nextDigest(digest, records);
     after = part.entries.at(-1)?.[0];
     totals = {
       records: totals.records + part.entries.length,
