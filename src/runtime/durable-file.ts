@@ -31,7 +31,10 @@ export function writeDurableFile(
 ): void {
   const { draft = `${file}.tmp`, flush = true, mode = OWNER_ONLY } = steps;
   const { move = fs.renameSync, syncFolder = syncDirectory } = steps;
-  const discard = (): void => void (fs.existsSync(draft) && fs.unlinkSync(draft));
+  const discard = (): void => {
+    // `existsSync` would miss a link to nothing.
+    if (fs.lstatSync(draft, { throwIfNoEntry: false }) !== undefined) fs.unlinkSync(draft);
+  };
   discard();
   try {
     // Node 20 ignores `flush` for a string.

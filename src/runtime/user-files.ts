@@ -99,7 +99,7 @@ function endReplacement(folder: string): void {
     const isLink = fs.lstatSync(file, { throwIfNoEntry: false })?.isSymbolicLink() === true;
     if (!isLink || !fs.readlinkSync(file).includes(WORK)) continue;
     if (fs.existsSync(file)) fs.renameSync(fs.realpathSync(file), file);
-    else fs.rmSync(file);
+    else fs.unlinkSync(file);
     syncFolder(path.dirname(file));
   }
   fs.rmSync(work, { recursive: true, force: true });

@@ -62,6 +62,19 @@ test('a folder stays in place, and has one version beside it', async () => {
   await expect(render(to, { '..data/x': '' })).rejects.toThrow('needs the name ..data');
 });
 
+test("a deleted key's link goes, also where rmSync follows links, as before Node 24.13.1", async () => {
+  const { rmSync } = fs;
+  vi.spyOn(fs, 'rmSync').mockImplementation((file, options) => {
+    if (fs.existsSync(file)) rmSync(file, options);
+  });
+  const { to } = place('out');
+  await render(to, OLD);
+  fs.symlinkSync('..data/left', path.join(to, 'left'));
+  await render(to, NEW);
+  expect(textsIn(to)).toEqual(NEW);
+  expect(await render(to, NEW)).toBe(false);
+});
+
 test('what somebody has changed in a folder is set right', async () => {
   const { to } = place('out');
   await render(to, OLD);

@@ -47,6 +47,16 @@ test.for(Object.entries({ writeDurableFile, streamDurableFile }))(
   },
 );
 
+test.for(Object.entries({ writeDurableFile, streamDurableFile }))(
+  '%s replaces a draft that is a link to nothing',
+  async ([, write]) => {
+    const file = path.join(temporaryFolder(), 'file');
+    fs.symlinkSync('nothing', `${file}.tmp`);
+    await write(file, 'new');
+    expect(fs.readdirSync(path.dirname(file))).toEqual(['file']);
+  },
+);
+
 test('a draft that fails its check is deleted, and the file stays', async () => {
   const file = oldFile();
   const written = streamDurableFile(file, 'new', {

@@ -12,6 +12,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { printable } from '../../process/terminal-text.ts';
+import { removeEntry } from '../../runtime/removal.ts';
 import { syncFolder } from '../../runtime/user-files.ts';
 import {
   type Drafts,
@@ -143,7 +144,7 @@ export class OutputFolder {
   #writeDraft(root: string, files: Files, drafts: Drafts, mode: number | undefined): Set<string> {
     const [draft, folders] = [path.join(drafts.work, 'draft'), foldersOf(files.keys())];
     drafts.copyFolder(root, draft);
-    fs.rmSync(path.join(draft, CURRENT), { force: true });
+    removeEntry(path.join(draft, CURRENT));
     for (const [name, isFolder] of treeOf(draft))
       if (!isFolder || !folders.has(name)) remove(path.join(draft, name));
     const shown = treeOf(root);
@@ -384,5 +385,5 @@ function isMountPoint(folder: string): boolean {
 }
 
 function remove(place: string): void {
-  if (fs.existsSync(path.dirname(place))) fs.rmSync(place, { recursive: true, force: true });
+  if (fs.existsSync(path.dirname(place))) removeEntry(place);
 }

@@ -10,6 +10,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
 import { messageOf } from '../../runtime/errors.ts';
+import { removeEntry } from '../../runtime/removal.ts';
 import { syncFolder, writeNew } from '../../runtime/user-files.ts';
 import { CURRENT, OutputFolder } from './output-folder.ts';
 import { Drafts, OWNER_ONLY, PERMISSIONS } from './output-permissions.ts';
@@ -86,7 +87,7 @@ export class OutputPath {
   }
 
   set needsReload(isNeeded: boolean) {
-    if (!isNeeded) for (const mark of this.#reloadMarks()) fs.rmSync(mark);
+    if (!isNeeded) for (const mark of this.#reloadMarks()) removeEntry(mark);
     else if (!this.needsReload) {
       const mark = path.join(this.#parent, `${this.#tag}reload`);
       writeNew({ path: mark, content: '' });
@@ -148,7 +149,7 @@ export class OutputPath {
       const mode = this.#mode ?? fs.statSync(this.#real, { throwIfNoEntry: false })?.mode;
       await check(writeTrial(trial, this.#real, files, mode ?? OWNER_ONLY));
     } finally {
-      fs.rmSync(trial, { recursive: true, force: true });
+      removeEntry(trial);
     }
   }
 
@@ -166,20 +167,20 @@ export class OutputPath {
       await use(drafts);
       for (const text of drafts.notes) note?.(`${this.path}: ${text}`);
     } finally {
-      fs.rmSync(work, { recursive: true, force: true });
+      removeEntry(work);
     }
   }
 
   #tidy(): void {
     for (const prefix of [...this.#places(`${this.#tag}new-`), this.#trialPrefix()])
       for (const entry of entriesOf(path.dirname(prefix)))
-        if (entry.startsWith(prefix) && isOwn(entry)) fs.rmSync(entry, { recursive: true });
+        if (entry.startsWith(prefix) && isOwn(entry)) removeEntry(entry);
     // The reload marks and drafts of version 0.8.0 end in the output's name.
     for (const entry of entriesOf(this.#parent)) {
       const [, kind, of] = /^\.synod-(reload|[\da-f]{8})-(.*)$/s.exec(path.basename(entry)) ?? [];
       if (of !== path.basename(this.path) || fs.lstatSync(entry).isDirectory()) continue;
       if (kind === 'reload') this.needsReload = true;
-      fs.rmSync(entry);
+      removeEntry(entry);
     }
   }
 
