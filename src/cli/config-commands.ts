@@ -65,7 +65,14 @@ export function addConfigCommands(program: StrictCommand): void {
   )
     .option('--to <path>', 'the file or folder to write (default: standard output)')
     .addOption(
-      formatOption('what to write (default: by the name)', 'folder', 'env', 'json', 'yaml'),
+      formatOption(
+        'what to write (default: by the name)',
+        'folder',
+        'env',
+        'shell',
+        'json',
+        'yaml',
+      ),
     )
     .option('--template <path>', 'a Liquid template, or a folder of them for a folder of output')
     .addOption(list('--var <name=value>', 'a variable for the template; can be repeated'))

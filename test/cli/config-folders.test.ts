@@ -168,13 +168,14 @@ test('samples and local overrides of .env are skipped', async () => {
   expect(await stored()).toEqual({ A: '1' });
 });
 
-test('what render would not give back is said once, with its place', async () => {
-  const text = 'a: 1\nprometheus.io/scrape: true\nres: {}\nlist: [{}, {a/b: 1}]';
-  const said = await applied({ 'a.yaml': text, 'b.yaml': text });
-  expect(said.match(/Warning.*\n.*--verbatim/g)).toEqual([
-    expect.stringContaining('a.yaml, line 2: a name with "/"'),
-    expect.stringContaining('a.yaml, line 3: {} gives no key'),
-  ]);
+test('another file may fill an empty object', async () => {
+  const files = { 'a.yaml': 'web: {}\nprometheus.io/scrape: true', 'a/web.yaml': 'port: 1' };
+  expect(await applied(files)).toMatch(/^0: add/);
+  expect(await stored()).toEqual({
+    'a/prometheus.io~1scrape': 'true',
+    'a/web': '{}',
+    'a/web/port': '1',
+  });
 });
 
 test('--exclude works without --expand, and "!" takes a file back in', async () => {

@@ -11,6 +11,7 @@ import { jsonEntries, yamlEntries } from '../../src/cli/config/tree-reader.ts';
 import { jsonText, yamlText } from '../../src/cli/config/tree-writer.ts';
 import { Output } from '../../src/cli/output.ts';
 import { Item } from '../../src/client/item.ts';
+import { LITERAL_TYPE } from '../../src/kv/literal-types.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const SINK = { write: () => true, once: () => undefined };
@@ -40,14 +41,13 @@ const keysOf = (name: string, content: string | Buffer) =>
   keysIn(path.join(folderWith({ [name]: content }), name));
 
 function readOf(values: Readonly<Record<string, string>>) {
-  const rest = { contentType: 'text/plain', revision: 1, createRevision: 1, version: 1 };
-  const items = Object.entries(values).map(
-    ([name, value]) => new Item({ key: `p/${name}`, value, ...rest }),
-  );
+  const rest = { revision: 1, createRevision: 1, version: 1 };
+  const items = Object.entries(values).map(([name, value]) => {
+    const contentType = value === '{}' ? LITERAL_TYPE : 'text/plain';
+    return new Item({ key: `p/${name}`, value, contentType, ...rest });
+  });
   return { revision: 1, prefixes: [{ prefix: 'p/', items }] };
 }
-
-const onLoss = (_: number, problem: string): never => expect.unreachable(problem);
 
 const overlaid = (...layers: Readonly<Record<string, string>>[]): unknown => {
   const prefixes = layers.flatMap((values) => readOf(values).prefixes);
@@ -63,12 +63,42 @@ test('any names and values survive JSON and YAML', () => {
     fc.property(fc.array(fc.tuple(name, anyText)), (pairs) => {
       const values = new Map(pairs);
       const items = byName(readOf(Object.fromEntries(values)));
-      expect(mapOf(jsonEntries(jsonText(items), undefined, onLoss))).toEqual(values);
+      expect(mapOf(jsonEntries(jsonText(items)))).toEqual(values);
       expect(mapOf(yamlEntries(yamlText(items)))).toEqual(values);
       expect(parse(yamlText(items))).toEqual(JSON.parse(jsonText(items)));
     }),
     { numRuns: 300 },
   );
+});
+
+test('any tree comes back as it was', () => {
+  const name = fc.string({ unit: fc.constantFrom('a', '/', '~', '0', '1'), maxLength: 3 });
+  const objectOf = (value: fc.Arbitrary<unknown>) =>
+    fc.dictionary(name, fc.oneof(name, value), { maxKeys: 6, noNullPrototype: true });
+  fc.assert(
+    fc.property(objectOf(objectOf(objectOf(name))), (tree) => {
+      const entries = jsonEntries(JSON.stringify(tree));
+      const items = asOneTree(readOf(Object.fromEntries(mapOf(entries))));
+      expect(items.size).toBe(entries.length);
+      expect(JSON.parse(jsonText(items))).toEqual(tree);
+      expect(parse(yamlText(items))).toEqual(tree);
+    }),
+    { numRuns: 300 },
+  );
+});
+
+test('an empty object adds to an object, and replaces a value', () => {
+  expect(overlaid({ 'a/b': '1', c: '2' }, { a: '{}', c: '{}' })).toEqual({ a: { b: '1' }, c: {} });
+  expect(overlaid({ a: '{}', 'a/b': '{}', 'a/b/c': '1' })).toEqual({ a: { b: { c: '1' } } });
+});
+
+test('two keys that would be written as one name are refused', () => {
+  expect(() => overlaid({ a: '1', 'a/b': '2', 'a~1b': '3' })).toThrow('the same name');
+});
+
+test('a slash in a name becomes _ in a variable, and an empty object is none', () => {
+  const variables = variablesOf(readOf({ 'types/text~1html': 'gzip', env: '{}' }), {});
+  expect(Object.fromEntries(variables)).toEqual({ types_text_html: 'gzip' });
 });
 
 test("a later prefix's value replaces a whole object, and its object a value", () => {
@@ -88,7 +118,7 @@ test("a later prefix's value replaces a whole object, and its object a value", (
 test.for([
   [
     'a.yaml',
-    'a: no\nb: 010\nc:\n  d: 1.10\n  e: 18446744073709551615\nf: [1, "x"]\ng: |\n  one\n  two\n',
+    'a: "no"\nb: 010\nc:\n  d: 1.10\n  e: 18446744073709551615\nf: [1, "x"]\ng: |\n  one\n  two\n',
   ],
   [
     'a.json',
@@ -130,7 +160,6 @@ test.for([
   ['.env', 'A=1\nB="open\nC=3', 'line 2: the quote is never closed'],
   ['.env', 'A=1\njust words', 'line 2: expected NAME=VALUE'],
   ['.env', 'A="a" b', 'line 1: there is more'],
-  ['a.json', '{"a":{"b":1},\n"a/b":2}', 'line 2: "a/b" is already in line 1'],
   ['a.json', '{"a":{"b":1},\n"a":{"c":2}}', 'line 2: "a" is already in line 1'],
   ['a.json', '{\n"a":', 'line 2: this is not JSON: value expected'],
   ['.env', 'A=1\nB=2\rC=3\n', 'line 2: there is a carriage return'],

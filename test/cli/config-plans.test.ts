@@ -4,6 +4,8 @@ import path from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { apply } from '../../src/cli/config/apply.ts';
 import { diff } from '../../src/cli/config/diff.ts';
+import { readPrefixes } from '../../src/cli/config/prefixes.ts';
+import { rendererOf } from '../../src/cli/config/render.ts';
 import { type Client, connect } from '../../src/client/client.ts';
 import { type HttpFixture, startHttp } from '../http/http-fixture.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -103,6 +105,61 @@ test.each([
     expect(await command({ prune: false })).toMatch(/^1: .*line 1: .*an object.*--prune/s);
   expect(await applied()).toMatch(/^0: .*1 removed/s);
 });
+
+async function rendered(): Promise<unknown> {
+  const { contentOf } = await rendererOf({ format: 'json', quietTime: '', commandTimeout: '' });
+  let content: unknown;
+  await run(
+    { endpoints: http.url },
+    async ({ session }) => void (content = contentOf(await readPrefixes(session, ['app/']))),
+    '',
+    {},
+  );
+  return JSON.parse(String(content));
+}
+
+test('names with a slash, empty names and empty objects come back, also after a put', async () => {
+  const routes = { '/': 'a', '/api': 'b', '/api/v1': { '': {} } };
+  writeFileSync(file, JSON.stringify({ routes, 'text/html': true, limits: {} }));
+  expect(await applied()).toMatch(/^0: add/);
+  expect(await rendered()).toEqual({ routes, 'text/html': true, limits: {} });
+  expect(await diffed()).toMatch(/^0: /);
+  await store.put('app/text~1html', 'false');
+  await store.put('app/limits/cpu', '1');
+  expect(await rendered()).toEqual({ routes, 'text/html': false, limits: { cpu: '1' } });
+});
+
+test.each([
+  ['a: {}', 'a: {b: 1}'],
+  ['a: {b: 1}', 'a: {}'],
+])('%s and then %s need no --prune', async (...texts) => {
+  for (const text of texts) {
+    writeFileSync(file, text);
+    expect(await applied({ prune: false })).toMatch(/^0: add/);
+  }
+  expect(await rendered()).toEqual({ a: { b: 1 } });
+});
+
+test('a name with a slash replaces the same path of nested names only with --prune', async () => {
+  await store.put('app/db/host', 'old');
+  writeFileSync(file, 'db/host: new');
+  expect(await applied({ prune: false })).toMatch(/^1: .*line 1: .*"app\/db\/host".*--prune/s);
+  expect(await applied()).toMatch(/^0: /);
+  expect(await rendered()).toEqual({ 'db/host': 'new' });
+});
+
+test.each(['80', '81'])(
+  '--prune renames port to PORT=%s, unless --upper is given',
+  async (value) => {
+    await store.put('app/port', '80');
+    writeFileSync(file, `PORT=${value}`);
+    expect(await applied({ format: 'env', prune: false })).toMatch(/^1: .*--upper.*--prune/s);
+    expect(await diffed({ format: 'env', upper: true })).not.toContain('PORT');
+    expect(await diffed({ format: 'env' })).toMatch(/^9: add\tapp\/PORT\nremove\tapp\/port\n/);
+    await applied({ format: 'env' });
+    expect(await rendered()).toEqual({ PORT: value });
+  },
+);
 
 test('a source may have both a value and names below it', async () => {
   await store.put('app/db', 'x');

@@ -1,10 +1,11 @@
 /** Reading JSON, YAML and `.env` files, and writing `.env` files, without a cluster. */
+import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { shellText } from '../../src/cli/config/env-writer.ts';
 import { formatOfName } from '../../src/cli/config/formats.ts';
 import { fileEntries } from '../../src/cli/config/settings-file.ts';
 import { withStoredNames } from '../../src/cli/config/stored-names.ts';
-import { Output } from '../../src/cli/output.ts';
 import { Item } from '../../src/client/item.ts';
 import { anyValue, envFileOf, isWritten, ORDINARY_VALUES } from '../support/env-values.ts';
 
@@ -48,12 +49,31 @@ test.for([
   ['"8080"', '8080'],
   ['!!str 1', '1'],
   ['! true', 'true'],
+  ['"no"', 'no'],
+  ['!!str off', 'off'],
   ['!!timestamp 2001-12-14', '2001-12-14'],
   ...['-.5', '+.5'].map((text) => [text, text]),
-  ...['no', '010', '1_000', '0o17', '12e4567', '12:30', '2001-12-14'].map((text) => [text, text]),
+  ...['none', '010', '1_000', '0o17', '12e4567', '12:30', '2001-12-14'].map((text) => [text, text]),
 ])('YAML %j is a string', async ([written, text]) => {
   const entries = await read('a.yaml', `a: ${written}\nb:\n- ${written}\n`);
   expect(entries).toEqual({ a: `"${text}"`, b: `["${text}"]` });
+});
+
+test('each word that only some YAML readers take for a boolean is named, unless it is a name', async () => {
+  const text = 'a: no\non: "no"\nb: {c: Off}\nd:\n- YES\n- n\nno: nO\n';
+  await expect(read('a.yaml', text)).rejects.toMatchObject({
+    message: expect.stringContaining('a.yaml, lines 1, 3, 5, 6: '),
+    hints: [expect.stringMatching(/true or false.*quotes/)],
+  });
+});
+
+test('the advice for two merge keys keeps the settings of both', async () => {
+  const start = 'a: &a {p: 1}\nb: &b {q: 2}\nc:\n';
+  await expect(read('a.yaml', `${start}  <<: *a\n  <<: *b\n`)).rejects.toMatchObject({
+    message: expect.stringContaining('line 5: "<<" is already in line 4'),
+    hints: [expect.stringContaining('<<: [*a, *b]')],
+  });
+  expect(await read('a.yaml', `${start}  <<: [*a, *b]`)).toMatchObject({ 'c/p': '1', 'c/q': '2' });
 });
 
 test('a list loses its comments, spaces and last comma, and its numbers keep their text', async () => {
@@ -173,10 +193,21 @@ test.for([
   expect(() => envFileOf({ A: value })).toThrow(`the key "p/A" has ${problem}`);
 });
 
+test('a shell gets every value, also those that no .env file can hold', () => {
+  const values = ['C:\\tmp\\', `it's "\${HOME}"\r\n`, ...fc.sample(anyValue, 300)];
+  const variables = Object.fromEntries(values.map((value, at) => [`V${at}`, value]));
+  expect(() => envFileOf(variables)).toThrow(
+    expect.objectContaining({
+      hints: expect.arrayContaining([expect.stringMatching(/--format shell/)]),
+    }),
+  );
+  const input = `${envFileOf(variables, shellText)}exec "$0" -p 'JSON.stringify(process.env)'`;
+  const printed = execFileSync('sh', ['-c', input, process.execPath], { encoding: 'utf8' });
+  expect(JSON.parse(printed)).toMatchObject(variables);
+});
+
 /** The keys that these variables go to, if the stored keys have the value `old`. */
-function keysFor(variables: Readonly<Record<string, string>>, stored: string, isUpper = false) {
-  const notes: string[] = [];
-  const sink = { write: (text: unknown) => notes.push(String(text)) > 0, once: () => undefined };
+function keysFor(variables: Readonly<Record<string, string>>, stored: string, upper = false) {
   const rest = {
     value: 'old',
     contentType: 'text/plain',
@@ -190,8 +221,7 @@ function keysFor(variables: Readonly<Record<string, string>>, stored: string, is
     value: Buffer.from(value),
     envPrefix: 'p/',
   }));
-  const keys = withStoredNames(wanted, items, isUpper, new Output(sink, sink, {}));
-  return [...keys.map(({ key }) => key.toString()), ...notes];
+  return withStoredNames(wanted, items, { upper }).map(({ key }) => key.toString());
 }
 
 test('a variable changes a key of another case only with --upper', () => {
@@ -200,7 +230,7 @@ test('a variable changes a key of another case only with --upper', () => {
     'p/port',
     'p/db/host',
   ]);
-  expect(keysFor({ PORT: 'old' }, 'port')).toEqual(['p/port', expect.stringContaining('Warning')]);
+  expect(() => keysFor({ PORT: 'old' }, 'port')).toThrow('PORT only with --upper');
   expect(keysFor({ db_host: 'new', DB_HOST: 'new' }, 'db/host')).toEqual([
     'p/db/host',
     'p/DB_HOST',

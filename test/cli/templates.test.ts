@@ -183,8 +183,87 @@ test('a long integer is exact, or the render fails', () => {
     expect(() => long(template)).toThrow('would lose digits');
 });
 
-test('a string stays a string', () => {
-  expect(withText('false', '{% if v %}{{ v | json }}{% endif %}')).toBe('"false"');
+const CONDITIONS = [
+  ...['v', 'v | strip', 'v and true', 'false or v', 'v == true', 'false != v'].map(
+    (condition) => `{% if ${condition} %}on{% endif %}`,
+  ),
+  '{% if false %}{% elsif v %}on{% endif %}',
+  '{% unless v %}{% else %}on{% endunless %}',
+  '{% if not v %}{% else %}on{% endif %}',
+  '{% case v %}{% when false %}{% when true %}on{% else %}neither{% endcase %}',
+  ...['where: "value"', 'where: "value", true', 'reject: "value", false'].map(
+    (filter) => `{% assign all = "p/" | list | ${filter} %}{% for one in all %}on{% endfor %}`,
+  ),
+  ...['has: "value"', 'find_index: "value"', 'has_exp: "one", "one.value | downcase"'].map(
+    (filter) => `{% if "p/" | list | ${filter} %}on{% endif %}`,
+  ),
+];
+
+test.for([
+  ...['false', 'False', 'false\n', 'no', 'OFF', 'n', '0'].map((text) => [text, '']),
+  ...['true', 'Yes', 'on', '1'].map((text) => [text, 'on']),
+])('every condition takes the text %j for what it says', ([text = '', result]) => {
+  expect(CONDITIONS.filter((template) => withText(text, template) !== result)).toEqual([]);
+});
+
+test('a boolean stays false through a text filter', () => {
+  expect(CONDITIONS.filter((template) => withLiteral('false', template) !== '')).toEqual([]);
+});
+
+test('empty text is false, other text is true, and neither equals a boolean', () => {
+  const template = '{% if v %}on{% endif %}{% if v == true or v == false %} equal{% endif %}';
+  const texts = ['', '\n', 'none', 'not', '00'];
+  expect(texts.map((text) => withText(text, template))).toEqual(['', '', 'on', 'on', 'on']);
+});
+
+test('text that is false in a condition is still written as text', () => {
+  const template = '{{ v }} {{ v | json }} {{ v | default: "x" }}{% if v != nil %} set{% endif %}';
+  expect(withText('off', template)).toBe('off "off" off set');
+});
+
+test.for([
+  [String.raw`([a-z]+\.)+[a-z]+`, 'shop.example', 'a;deny;b'],
+  [String.raw`([a-z]+\\.)+[a-z]+`, 'shop.example', 'a;deny;b'],
+  [String.raw`\d+\:\d+\-\_`, '1:2-_', 'd:d-_'],
+  [String.raw`[^\s\n\;\"]+`, 'sn', 'a b'],
+  [String.raw`a\u002Eb`, 'a.b', 'a;b'],
+  [String.raw`\ba\x2E\u{62}`, 'a.b', 'a;b'],
+  [String.raw`a\\\\b`, 'a\\b', 'a'],
+])('the pattern %s keeps its backslashes', ([pattern, good = '', bad = '']) => {
+  const template = `{{ v | match: "${pattern}" }}`;
+  expect(withText(good, template)).toBe(good);
+  expect(() => withText(bad, template)).toThrow('does not match');
+});
+
+test.for([
+  [String.raw`{% assign p = '\d\.\d' %}{{ "1.2" | match: p }}`, '1.2'],
+  [String.raw`{{ v | replace: ".", "\." | raw }}`, String.raw`a\.b`],
+  [String.raw`{% echo "C:\bin\1\users" | raw %}`, String.raw`C:\bin\1\users`],
+  [String.raw`{{ "\"\'\\\t\r\n\u00e9" | raw }}`, '"\'\\\t\r\né'],
+])('a backslash that escapes nothing stays in %s', ([template = '', text]) => {
+  expect(withText('a.b', template)).toBe(text);
+});
+
+test.for([String.raw`{{ v | match: "[^\\\s]+" }}`, String.raw`{{ "C:\temp\data" | raw }}`])(
+  'it is unclear which backslashes of %s are meant',
+  (template) => {
+    expect(() => withText('a b', `\n${template}`)).toThrow(/line 2: .*write each .* twice/);
+  },
+);
+
+test('a name with a slash is found and listed as it was in its file', () => {
+  const keys = prefixOf('p/', { 't/text~1html': 'a', 't/text~1html2/b': 'b' });
+  const template = `{{ "p/t/text/html" | key }} {{ "./t/text~1html" | key }}
+{{ "p/t/" | list | map: "name" | join }} {{ "p/t/text~1html2/" | list | map: "key" | join }}`;
+  expect(filled(template, keys)).toBe('a a\ntext/html text/html2/b p/t/text~1html2/b');
+});
+
+test('an empty object is one, until it has keys', () => {
+  const template =
+    '{{ v | json }} {{ v.size }} {{ v | default: 1 }}{% if v == empty %}.{% endif %}';
+  expect(withLiteral('{}', template)).toBe('{} 0 1.');
+  const keys = prefixOf('p/', { 'a/b': 'c' }, { a: '{}' });
+  expect(filled('{{ "p/" | list | map: "name" | join }}', keys)).toBe('a/b');
 });
 
 test('parse_json and json keep every digit', () => {

@@ -16,7 +16,7 @@ test('apply writes what diff shows, in one revision that its undo reverses', asy
   const first = await putAll({ 'a/same': 'v', 'a/text': 'one\ntwo\n', 'a/old': 'x' });
   // A renewal would take a revision.
   await store.register('a/live', 'here', { ttlMs: 3_600_000 });
-  write('a.yaml', 'same: v\ntext: "one\\n2\\n"\nnew: no\n');
+  write('a.yaml', 'same: v\ntext: "one\\n2\\n"\nnew: "no"\n');
   expect(await run('diff a.yaml --prefix a/ --prune --show-values')).toMatchObject({
     ...failure(9, 'lease or a TTL: a/live'),
     stdout: 'add\ta/new\n  +no\nremove\ta/old\n  -x\nchange\ta/text\n   one\n  -two\n  +2\n',
@@ -92,7 +92,7 @@ test('a rendered prefix is private, and applying it changes nothing', async () =
     expect(await run(`render --prefix c/ --to ${output}`)).toMatchObject({ status: 0 });
     expect(fs.statSync(at(output.split(' ')[0] ?? '')).mode & 0o077).toBe(0);
   }
-  for (const source of ['c.json', 'c.yaml', 'c.env', 'upper.env', 'files', 'c.ndjson'])
+  for (const source of ['c.json', 'c.yaml', 'c.env', 'upper.env --upper', 'files', 'c.ndjson'])
     expect(await run(`diff ${source} --prefix c/ --prune`)).toMatchObject({
       status: 0,
       stdout: '',

@@ -31,13 +31,16 @@ test('PORT changes the key port only with --upper, and adds no second key', asyn
   expect((await run('render --prefix a/ --format env --upper')).stdout).toBe('PORT=81\n');
 });
 
-test('render names the key of a value that no .env file can hold, and exec passes it', async () => {
+test('render names the key of a value that no .env file can hold, and exec or a shell file passes it', async () => {
   const { run } = open();
   await run('put b/db/password', `it's "secret"`);
   const { status, stderr, stdout } = await run('render --prefix b/ --format env');
   expect([status, stdout]).toEqual([1, '']);
   expect(stderr).toMatch(/"b\/db\/password"[^]*synod exec/);
   expect(stderr).not.toContain('secret');
+  expect((await run('render --prefix b/ --format shell --upper')).stdout).toBe(
+    `export DB_PASSWORD='it'\\''s "secret"'\n`,
+  );
   expect((await run('exec --prefix b/ -- printenv db_password')).stdout).toBe(`it's "secret"\n`);
 });
 

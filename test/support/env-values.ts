@@ -49,12 +49,12 @@ export const anyValue: fc.Arbitrary<string> = fc.oneof(
   { weight: 1, arbitrary: fc.string({ unit: 'binary' }).filter((text) => !text.includes('\0')) },
 );
 
-export function envFileOf(variables: Readonly<Record<string, string>>): string {
+export function envFileOf(variables: Readonly<Record<string, string>>, write = envText): string {
   const rest = { contentType: 'text/plain', revision: 1, createRevision: 1, version: 1 };
   const items = Object.entries(variables).map(
     ([name, value]) => [name, new Item({ key: `p/${name}`, value, ...rest })] as const,
   );
-  return envText(new Map(items));
+  return write(new Map(items));
 }
 
 export function isWritten(value: string): boolean {

@@ -5,13 +5,10 @@ import { printable } from '../../process/terminal-text.ts';
 export interface Entry {
   readonly name: string;
   readonly text: string;
-  /** A boolean, a number or null, as yaml-literal.ts knows them, or a list in JSON. Absent in a `.env` file, which has no types. */
+  /** A boolean, a number or null, as yaml-literal.ts knows them, a list in JSON, or `{}`. Absent in a `.env` file, which has no types. */
   readonly isLiteral?: boolean;
   readonly line: number;
 }
-
-/** Is told what `render` will not give back as it is in the file. */
-export type OnLoss = (line: number, problem: string) => void;
 
 export function refusedAt(
   line: number,
@@ -38,7 +35,11 @@ export function refuseRepeated(seen: Map<string, number>, name: string, line: nu
 }
 
 export function repeated(name: string, line: number, first: number): CommandError {
-  return refusedAt(line, `"${printable(name)}" is already in line ${first}`, 'keep one of them');
+  return refusedAt(
+    line,
+    `"${printable(name)}" is already in line ${first}`,
+    'keep one of them, or join them if both are objects',
+  );
 }
 
 export function newlinesIn(text: string): number {

@@ -1,6 +1,7 @@
 /**
  * Writes `.env` files that Node, dotenv, python-dotenv, Compose, systemd and a shell all read alike.
  * They agree on no escape, so a value is written as it is, in quotes that it cannot end, or not at all.
+ * A file for shells alone can hold any value.
  */
 import type { Item } from '../../client/item.ts';
 import { MAX_VARIABLE_BYTES, textOf, unusable } from './names.ts';
@@ -23,24 +24,40 @@ const NOT_IN_DOUBLE_QUOTES: readonly (readonly [RegExp, string])[] = [
 
 export function envText(variables: ReadonlyMap<string, Item>): string {
   return Array.from(variables, ([name, item]) => {
-    const text = textOf(item);
-    if (Buffer.byteLength(`${name}=${text}`) >= MAX_VARIABLE_BYTES)
-      throw unusable(
-        item,
-        'is too large for the environment of a program',
-        'write it to a file:  --format folder, json or yaml',
-      );
+    const text = valueOf(name, item);
     const problem = problemOf(text);
     if (problem !== undefined)
       throw unusable(
         item,
         `has ${problem}, which the readers of .env files do not agree on`,
-        'pass the variables without a file:  synod exec --prefix P -- COMMAND',
+        'if only a shell reads the file:  --format shell',
+        'or pass the variables without a file:  synod exec --prefix P -- COMMAND',
         'or use --format json, yaml or folder, or store the value in base64',
       );
     const quote = text.includes("'") ? '"' : "'";
     return `${name}=${BARE.test(text) ? text : quote + text + quote}\n`;
   }).join('');
+}
+
+export function shellText(variables: ReadonlyMap<string, Item>): string {
+  return Array.from(
+    variables,
+    ([name, item]) => `export ${name}=${inShellQuotes(valueOf(name, item))}\n`,
+  ).join('');
+}
+
+export function inShellQuotes(text: string): string {
+  return `'${text.replaceAll("'", "'\\''")}'`;
+}
+
+function valueOf(name: string, item: Item): string {
+  const text = textOf(item);
+  if (Buffer.byteLength(`${name}=${text}`) < MAX_VARIABLE_BYTES) return text;
+  throw unusable(
+    item,
+    'is too large for the environment of a program',
+    'write it to a file:  --format folder, json or yaml',
+  );
 }
 
 function problemOf(text: string): string | undefined {

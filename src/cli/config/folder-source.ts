@@ -5,7 +5,7 @@ import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { printable } from '../../process/terminal-text.ts';
 import type { Output } from '../output.ts';
-import type { Entry, OnLoss } from './entry.ts';
+import type { Entry } from './entry.ts';
 import { Exclusions, matcherOf } from './exclusions.ts';
 import { FolderTotals, IN_PARTS, MAX_FILE_BYTES, MIB } from './file-limits.ts';
 import { type FolderFile, walkFolder } from './folder-reader.ts';
@@ -17,9 +17,9 @@ import {
   type SettingsFormat,
 } from './formats.ts';
 import { isLeftover } from './names.ts';
-import { fileEntries, lossWarnings } from './settings-file.ts';
+import { fileEntries } from './settings-file.ts';
 import { AS_ONE_VALUE } from './tree.ts';
-import { placeOf, type Source, type Wanted, wantedOf } from './wanted.ts';
+import { placeOf, type Source, treePlaceOf, type Wanted, wantedOf } from './wanted.ts';
 
 export interface FolderOptions {
   readonly expand?: boolean;
@@ -57,12 +57,8 @@ export async function folderSource(
   const keys: Wanted[] = [];
   // Keys take more memory than entries, so none is made until the whole is within the limits.
   const contents = new Map<SourceFile, Content>();
-  const warnings = lossWarnings(out);
   for (const file of files)
-    contents.set(
-      file,
-      await contentOf(file, prefix, expand ? totals : undefined, warnings(file.shown)),
-    );
+    contents.set(file, await contentOf(file, prefix, expand ? totals : undefined));
   for (const [file, content] of contents) {
     const own = keysOf(file, content, prefix, out);
     if (own.length === 0) {
@@ -140,24 +136,21 @@ async function contentOf(
   { format, name, real, shown }: SourceFile,
   prefix: string,
   totals: FolderTotals | undefined,
-  onLoss: OnLoss,
 ): Promise<Content> {
   const bytes = readFileSync(real);
   if (format === undefined) {
     totals?.addBytes(shown, bytes.length);
     return bytes;
   }
-  const entries = await fileEntries(shown, format, bytes, false, totals, onLoss).catch(
-    (error: unknown) => {
-      if (!(error instanceof CommandError) || error.hints.includes(IN_PARTS)) throw error;
-      // A usage error advises --format, which a folder does not take.
-      throw new CommandError(error.status, error.message, [
-        ...(error instanceof UsageError ? [] : error.hints.filter((hint) => hint !== AS_ONE_VALUE)),
-        'to store this file as one value:  --verbatim PATTERN',
-        `or ${LEAVE_OUT}`,
-      ]);
-    },
-  );
+  const entries = await fileEntries(shown, format, bytes, false, totals).catch((error: unknown) => {
+    if (!(error instanceof CommandError) || error.hints.includes(IN_PARTS)) throw error;
+    // A usage error advises --format, which a folder does not take.
+    throw new CommandError(error.status, error.message, [
+      ...(error instanceof UsageError ? [] : error.hints.filter((hint) => hint !== AS_ONE_VALUE)),
+      'to store this file as one value:  --verbatim PATTERN',
+      `or ${LEAVE_OUT}`,
+    ]);
+  });
   totals?.addBytes(shown, entries.length * Buffer.byteLength(prefix + baseOf(name)));
   return { format, entries };
 }
@@ -181,7 +174,10 @@ function keysOf(
 
 /** A file `web` beside `web.yaml` is a mistake: no folder that `render` writes can hold both. */
 function refuseNested(places: ReadonlyMap<string, Wanted>): void {
-  const sorted = Array.from(places, ([key, place]) => ({ folder: `${key}/`, place }));
+  const sorted = Array.from(places.values(), (place) => ({
+    folder: `${treePlaceOf(place)}/`,
+    place,
+  }));
   sorted.sort((a, b) => (a.folder < b.folder ? -1 : 1));
   let outer: (typeof sorted)[number] | undefined;
   for (const one of sorted) {

@@ -5,6 +5,7 @@ import { CommandError, EXIT } from '../../process/exit-status.ts';
 import { printable } from '../../process/terminal-text.ts';
 import { foldersAbove } from './formats.ts';
 import type { PrefixesRead } from './prefixes.ts';
+import { isEmptyObject, placeInTree, unescapedName, withoutFilled } from './tree-names.ts';
 
 export interface VariableOptions {
   readonly allow?: readonly string[];
@@ -62,21 +63,27 @@ export function byName({ prefixes }: PrefixesRead): ReadonlyMap<string, Item> {
 /** As `byName`, but a later prefix's `db` also replaces an earlier `db/host`, and the other way round. */
 export function asOneTree(read: PrefixesRead): ReadonlyMap<string, Item> {
   const [first, ...later] = read.prefixes.map((one) => byName({ ...read, prefixes: [one] }));
-  return later.reduce((earlier, own) => {
-    const clashes = clashesWith(own.keys());
-    return new Map([...earlier].filter(([name]) => clashes(name) === undefined).concat([...own]));
+  const all = later.reduce((earlier, own) => {
+    const clashes = clashesWith(own);
+    const staying = [...earlier].filter(
+      ([name, item]) => clashes(placeInTree(name, isEmptyObject(item))) === undefined,
+    );
+    return new Map(staying.concat([...own]));
   }, first ?? new Map<string, Item>());
+  return withoutFilled(all);
 }
 
-/** Finds one of `names` that is above or below a name. No tree has room for both. */
-export function clashesWith(names: Iterable<string>): (name: string) => string | undefined {
-  const [values, folders] = [new Map<string, string>(), new Map<string, string>()];
-  for (const name of names) {
-    values.set(`${name}/`, name);
-    for (const folder of foldersAbove(name)) folders.set(folder, name);
+/** Finds one of `named` that is above or below a place. No tree has room for both. */
+export function clashesWith(named: ReadonlyMap<string, Item>): (place: string) => Item | undefined {
+  const [values, folders] = [new Map<string, Item>(), new Map<string, Item>()];
+  for (const [name, item] of named) {
+    const place = placeInTree(name, isEmptyObject(item));
+    values.set(`${place}/`, item);
+    for (const folder of foldersAbove(place)) folders.set(folder, item);
   }
-  return (name) =>
-    folders.get(`${name}/`) ?? values.get(foldersAbove(name).find((one) => values.has(one)) ?? '');
+  return (place) =>
+    folders.get(`${place}/`) ??
+    values.get(foldersAbove(place).find((one) => values.has(one)) ?? '');
 }
 
 export function textOf(item: Item): string {
@@ -89,7 +96,7 @@ export function textOf(item: Item): string {
 }
 
 export function variableOf(name: string): string {
-  return name.replaceAll(/[/.-]/g, '_');
+  return unescapedName(name).replaceAll(/[/.-]/g, '_');
 }
 
 export function variablesOf(
@@ -107,6 +114,7 @@ export function byVariable(
   for (const prefix of read.prefixes) {
     const owners = new Map<string, Item>();
     for (const [name, item] of byName({ ...read, prefixes: [prefix] })) {
+      if (isEmptyObject(item)) continue;
       const variable = upper ? variableOf(name).toUpperCase() : variableOf(name);
       const other = owners.get(variable);
       if (!VARIABLE.test(variableOf(name)))

@@ -16,8 +16,9 @@ import { clashesWith } from './names.ts';
 import { readPrefixes } from './prefixes.ts';
 import { readSource, type SourceOptions } from './source.ts';
 import { withStoredNames } from './stored-names.ts';
+import { unescapedName } from './tree-names.ts';
 import { fitsItsType, withType } from './typed-value.ts';
-import { placeOf, type Wanted } from './wanted.ts';
+import { placeOf, treePlaceOf, type Wanted } from './wanted.ts';
 
 export interface PlanOptions extends SourceOptions {
   readonly all?: boolean;
@@ -83,7 +84,7 @@ export async function makePlan({
   // A key that was right at that revision may have been given a TTL since.
   const latest = at === undefined ? undefined : await expiringItems(session, source.prefix);
   const limits = await limitsOf(session);
-  for (const wanted of withStoredNames(source.keys, items, options.upper === true, session.out)) {
+  for (const wanted of withStoredNames(source.keys, items, options)) {
     const { key } = wanted;
     if (key.length === 0 || key.length > MAX_KEY_BYTES)
       throw new CommandError(
@@ -115,7 +116,7 @@ export async function makePlan({
   }
   for (const change of changes) checkValue(change, limits.valueBytes);
   for (const { action, key } of changes) if (action === 'remove') others.delete(idOf(key));
-  refuseClashes(changes, others.values(), prune);
+  refuseClashes(changes, [...others.values()], prune);
   for (const key of firstFew(excluded.map(shownName)))
     session.out.note(`not pruned, because of --exclude: ${key}`);
   for (const key of firstFew(leased.map(shownName)))
@@ -159,16 +160,28 @@ function checkValue({ after, before }: Change, maxBytes: number): void {
     );
 }
 
-/** A new `db/host` beside an old `db` is no tree. An export or a `.env` file need not be one. */
-function refuseClashes(changes: readonly Change[], staying: Iterable<Item>, prunes: boolean): void {
-  const clashes = clashesWith(Array.from(staying, ({ key }) => key));
+/**
+ * A new `db/host` beside an old `db` is no tree. An export or a `.env` file need not be one. And a
+ * name with a slash beside the same path of nested names would leave readers with the old value.
+ */
+function refuseClashes(
+  changes: readonly Change[],
+  staying: readonly Item[],
+  prunes: boolean,
+): void {
+  const clashes = clashesWith(new Map(staying.map((item) => [item.key, item])));
+  const paths = new Map(staying.map((item) => [unescapedName(item.key), item]));
   for (const { action, after } of changes) {
     if (action !== 'add' || after?.file === undefined || after.envPrefix !== undefined) continue;
-    const other = clashes(after.key.toString());
+    const twin = paths.get(unescapedName(after.key.toString()));
+    const other = twin ?? clashes(treePlaceOf(after));
+    const problem = twin
+      ? 'are one setting, once with "/" inside a name and once with nested names'
+      : 'would make one name both a value and an object';
     if (other !== undefined)
       throw refused(
         after,
-        `and the stored key "${printable(other)}" would make one name both a value and an object`,
+        `and the stored key "${printable(other.key)}" ${problem}`,
         ...(prunes ? [] : ['to delete all keys that the source lacks:  --prune']),
         'to delete the stored key first:  synod del KEY',
       );

@@ -7,7 +7,7 @@ import type { Call } from '../command-tree.ts';
 import { runCommand } from '../coordination/shell-command.ts';
 import { parseDuration } from '../durations.ts';
 import { flagOf, refuseBeside } from '../option-pairs.ts';
-import { envText } from './env-writer.ts';
+import { envText, shellText } from './env-writer.ts';
 import { MAX_DEPTH } from './file-limits.ts';
 import { Follower, type FollowOptions } from './follower.ts';
 import { formatOfName } from './formats.ts';
@@ -18,7 +18,7 @@ import { jsonText, yamlText } from './tree-writer.ts';
 
 interface RenderOptions extends FollowOptions {
   readonly to?: string;
-  readonly format?: 'folder' | 'env' | 'json' | 'yaml';
+  readonly format?: 'folder' | 'env' | 'shell' | 'json' | 'yaml';
   readonly template?: string;
   readonly var?: readonly string[];
   readonly mode?: string;
@@ -133,8 +133,9 @@ export async function rendererOf(options: RenderOptions): Promise<Renderer> {
     template === undefined ? (to.endsWith('/') ? 'folder' : formatOfName(to)) : undefined;
   const format = options.format ?? named;
   const stray = (['allow', 'upper'] as const).find((name) => options[name] !== undefined);
-  if (stray !== undefined && format !== 'env')
-    throw new UsageError(`${flagOf(stray)} is only for --format env`);
+  const hasVariables = format === 'env' || format === 'shell';
+  if (stray !== undefined && !hasVariables)
+    throw new UsageError(`${flagOf(stray)} is only for --format env or shell`);
   if (template === undefined && options.var !== undefined)
     throw new UsageError('--var is only for --template');
   if (template !== undefined) {
@@ -152,14 +153,15 @@ export async function rendererOf(options: RenderOptions): Promise<Renderer> {
     };
   }
   if (format === 'folder') return { isFolder: true, contentOf: filesOf };
-  if (format === 'env')
+  if (hasVariables)
     return {
       isFolder: false,
-      contentOf: (read) => Buffer.from(envText(byVariable(read, options))),
+      contentOf: (read) =>
+        Buffer.from((format === 'env' ? envText : shellText)(byVariable(read, options))),
     };
   if (format !== 'json' && format !== 'yaml')
     throw new UsageError(
-      'say what to write:  --format folder, env, json or yaml, or --template FILE',
+      'say what to write:  --format folder, env, shell, json or yaml, or --template FILE',
     );
   return {
     isFolder: false,

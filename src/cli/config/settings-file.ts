@@ -2,12 +2,10 @@
 import { fileText } from '../../config/text-encoding.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
 import { messageOf } from '../../runtime/errors.ts';
-import type { Output } from '../output.ts';
-import { type Entry, fileName, inFile, type OnLoss, refusedAt, refuseRepeated } from './entry.ts';
+import { type Entry, fileName, inFile, refusedAt, refuseRepeated } from './entry.ts';
 import { envEntries } from './env-file.ts';
 import { type FolderTotals, MAX_FILE_BYTES, MIB, SPLIT } from './file-limits.ts';
 import type { SettingsFormat } from './formats.ts';
-import { AS_ONE_VALUE } from './tree.ts';
 
 /** Exports are often saved as `.json`. Synod's has an object in each line. */
 const EXPORT_START = /^\s*\{[^\n]*\}\r?\n\{/;
@@ -27,7 +25,6 @@ export async function fileEntries(
   bytes: Uint8Array,
   isStated = false,
   totals?: FolderTotals,
-  onLoss?: OnLoss,
 ): Promise<readonly Entry[]> {
   checkFileSize(name, format, bytes.length);
   const text = textIn(name, bytes);
@@ -35,7 +32,7 @@ export async function fileEntries(
   if (mayBeExport && EXPORT_START.test(text)) throw likeExport(name);
   try {
     const seen = new Map<string, number>();
-    const entries = Array.from(await entriesIn(format, text, totals, onLoss), (entry) => {
+    const entries = Array.from(await entriesIn(format, text, totals), (entry) => {
       refuseRepeated(seen, entry.name, entry.line);
       if (/\p{Surrogate}/u.test(entry.name + entry.text))
         throw refusedAt(entry.line, 'this is half of a surrogate pair, and no Unicode text');
@@ -47,16 +44,6 @@ export async function fileEntries(
   } catch (error) {
     throw inFile(name, error);
   }
-}
-
-/** Warns of each kind of loss once, at its first place in any of the files. */
-export function lossWarnings(out: Output): (file: string) => OnLoss {
-  const said = new Set<string>();
-  return (file) => (line, problem) => {
-    if (said.has(problem)) return;
-    said.add(problem);
-    out.note(`Warning: ${fileName(file)}, line ${line}: ${problem}.\n  ${AS_ONE_VALUE}`);
-  };
 }
 
 export function checkFileSize(name: string, format: SettingsFormat, bytes: number): void {
@@ -88,9 +75,8 @@ async function entriesIn(
   format: SettingsFormat,
   text: string,
   totals?: FolderTotals,
-  onLoss?: OnLoss,
 ): Promise<Iterable<Entry>> {
   if (format === 'env') return envEntries(text, totals);
   const { jsonEntries, yamlEntries } = await import('./tree-reader.ts');
-  return (format === 'json' ? jsonEntries : yamlEntries)(text, totals, onLoss);
+  return (format === 'json' ? jsonEntries : yamlEntries)(text, totals);
 }

@@ -8,7 +8,7 @@ import { fileName, inFile, refusedAt } from './entry.ts';
 import { type FolderOptions, folderSource } from './folder-source.ts';
 import { type FileFormat, formatOfName, type SettingsFormat } from './formats.ts';
 import { checkPrefix } from './prefixes.ts';
-import { checkFileSize, fileEntries, lossWarnings } from './settings-file.ts';
+import { checkFileSize, fileEntries } from './settings-file.ts';
 import { type Source, type Wanted, wantedOf } from './wanted.ts';
 
 export interface SourceOptions extends FolderOptions {
@@ -44,15 +44,7 @@ export async function readSource(
       throw inFile(name, error);
     });
   const bytes = await limited(input, name, named);
-  const isStated = options.format !== undefined;
-  const entries = await fileEntries(
-    name,
-    named,
-    bytes,
-    isStated,
-    undefined,
-    lossWarnings(out)(name),
-  );
+  const entries = await fileEntries(name, named, bytes, options.format !== undefined);
   const prefix = prefixOf(options);
   return { prefix, keys: entries.map((entry) => wantedOf(name, prefix, named, entry)) };
 }

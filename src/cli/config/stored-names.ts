@@ -2,20 +2,18 @@
 import type { Item } from '../../client/item.ts';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
 import { printable } from '../../process/terminal-text.ts';
-import type { Output } from '../output.ts';
 import { variableOf } from './names.ts';
 import type { Wanted } from './wanted.ts';
 
 /**
  * `PORT` is the key `port` only for a program that gets its variables with `--upper`. For any other, a
  * change of `port` would leave it without `PORT`, and for that one, a second key would collide. So
- * unless `isUpper` says which it is, such a key may be found, but not changed.
+ * either `upper` says that they are the same, or `prune` that `PORT` takes the place of `port`.
  */
 export function withStoredNames(
   keys: readonly Wanted[],
   items: readonly Item[],
-  isUpper: boolean,
-  out: Output,
+  { prune = false, upper = false }: { readonly prune?: boolean; readonly upper?: boolean },
 ): readonly Wanted[] {
   if (keys.every(({ envPrefix }) => envPrefix === undefined)) return keys;
   const own = new Set(keys.map(({ key }) => key.toString()));
@@ -25,7 +23,6 @@ export function withStoredNames(
     const id = variableOf(item.key).toUpperCase();
     alike.set(id, [...(alike.get(id) ?? []), item]);
   }
-  let hasWarned = false;
   return keys.map((wanted) => {
     const { envPrefix } = wanted;
     const whole = wanted.key.toString();
@@ -35,7 +32,7 @@ export function withStoredNames(
     const [item, other] = (alike.get(variableOf(whole).toUpperCase()) ?? []).filter((one) => {
       const exact = exactOf(one);
       const isUpperOf = name === exact.toUpperCase() && !own.has(envPrefix + exact);
-      return one.key.startsWith(envPrefix) && (name === exact || isUpperOf);
+      return one.key.startsWith(envPrefix) && (name === exact || (isUpperOf && (upper || !prune)));
     });
     if (item === undefined) return wanted;
     const key = printable(item.key);
@@ -45,16 +42,16 @@ export function withStoredNames(
         `the variable ${name} can mean "${key}" or "${printable(other.key)}"`,
         ['rename one of these keys'],
       );
-    if (!isUpper && name !== exactOf(item)) {
-      const problem = `the key "${key}" is the variable ${exactOf(item)}, and ${name} only with --upper`;
-      if (!wanted.value.equals(item.bytes))
-        throw new CommandError(EXIT.failed, `${problem}: nothing was changed`, [
+    if (!upper && name !== exactOf(item))
+      throw new CommandError(
+        EXIT.failed,
+        `the key "${key}" is the variable ${exactOf(item)}, and ${name} only with --upper: nothing was changed`,
+        [
           'if its programs run with "render --upper" or "exec --upper", add:  --upper',
+          'to rename it, and delete all keys that the file lacks:  --prune',
           `or write ${exactOf(item)} in the file, or delete that key first`,
-        ]);
-      if (!hasWarned) out.note(`Warning: ${problem}.`);
-      hasWarned = true;
-    }
+        ],
+      );
     return { ...wanted, key: Buffer.from(item.key) };
   });
 }

@@ -2,49 +2,42 @@
  * Reads JSON and YAML as keys. Nested names are joined with `/`. A value keeps the text that it has in
  * the file, and a list is one value, in JSON without spaces.
  */
-import { type Entry, type OnLoss, refusedAt } from './entry.ts';
+import { type Entry, refusedAt } from './entry.ts';
 import { checkDepth, type FolderTotals, Tally } from './file-limits.ts';
 import { jsonTree } from './json-tree.ts';
 import { type Fields, type List, listAtTop, type Value } from './tree.ts';
+import { EMPTY_OBJECT, escapedName } from './tree-names.ts';
 import { literalJson } from './yaml-literal.ts';
 import { yamlTree } from './yaml-tree.ts';
 
-export function jsonEntries(
-  text: string,
-  totals?: FolderTotals,
-  onLoss?: OnLoss,
-): readonly Entry[] {
-  return entriesOf(jsonTree(text), new Tally(false, totals?.entries), onLoss);
+export function jsonEntries(text: string, totals?: FolderTotals): readonly Entry[] {
+  return entriesOf(jsonTree(text), new Tally(false, totals?.entries));
 }
 
-export function yamlEntries(
-  text: string,
-  totals?: FolderTotals,
-  onLoss?: OnLoss,
-): readonly Entry[] {
+export function yamlEntries(text: string, totals?: FolderTotals): readonly Entry[] {
   const { hasAliases, root } = yamlTree(text, totals);
-  return entriesOf(root, new Tally(hasAliases, totals?.entries), onLoss);
+  return entriesOf(root, new Tally(hasAliases, totals?.entries));
 }
 
-function entriesOf(root: Value | undefined, tally: Tally, onLoss?: OnLoss): readonly Entry[] {
+function entriesOf(root: Value | undefined, tally: Tally): readonly Entry[] {
   if (root === undefined) return [];
   if (root.type === 'list') throw listAtTop(root.line);
   if (root.type !== 'object')
     throw refusedAt(root.line, 'expected an object with names and values');
   const entries: Entry[] = [];
   const addAll = ({ fields }: Fields, path: string, pathBytes: number, depth: number): void => {
-    for (const [own, { line, value }] of fields) {
+    for (const [written, { line, value }] of fields) {
+      const own = keyPartOf(written, fields);
       const [name, nameBytes] = [path + own, pathBytes + Buffer.byteLength(own)];
       checkDepth(depth, line);
-      if (isSplit(own, fields)) onLoss?.(line, 'a name with "/" is rendered as nested names');
-      if (value.type === 'object') {
-        if (value.fields.size === 0) onLoss?.(line, '{} gives no key, so it is not rendered');
+      if (value.type === 'object' && value.fields.size > 0) {
         tally.add(line, nameBytes - pathBytes);
         addAll(value, `${name}/`, nameBytes + 1, depth + 1);
         continue;
       }
-      tally.add(line, nameBytes + (value.type === 'list' ? 0 : Buffer.byteLength(value.text)));
-      const text = value.type === 'list' ? listJson(value, tally, line, depth) : value.text;
+      let text = 'text' in value ? value.text : EMPTY_OBJECT;
+      tally.add(line, nameBytes + Buffer.byteLength(text));
+      if (value.type === 'list') text = listJson(value, tally, line, depth);
       entries.push({ name, text, isLiteral: value.type !== 'string', line });
     }
   };
@@ -52,10 +45,12 @@ function entriesOf(root: Value | undefined, tally: Tally, onLoss?: OnLoss): read
   return entries;
 }
 
-/** Beside a value `a`, the name `a/b` stays whole. Only then does `render` write such a name. */
-function isSplit(name: string, siblings: Fields['fields']): boolean {
-  const end = name.lastIndexOf('/');
-  return end >= 0 && (siblings.get(name.slice(0, end))?.value.type ?? 'object') === 'object';
+/** Beside a value `a`, the name `a/b` needs no escape: that is how `render` writes the key `a/b`. */
+function keyPartOf(name: string, siblings: Fields['fields']): string {
+  for (let end = name.indexOf('/'); end >= 0; end = name.indexOf('/', end + 1))
+    if ((siblings.get(name.slice(0, end))?.value.type ?? 'object') === 'object')
+      return escapedName(name);
+  return name.split('/').map(escapedName).join('/');
 }
 
 function listJson(list: List, tally: Tally, line: number, outerDepth: number): string {

@@ -1,6 +1,7 @@
 /** Writes keys as nested JSON or YAML. tree-reader.ts reverses it. */
 import type { Item } from '../../client/item.ts';
 import { textOf, unusable } from './names.ts';
+import { unescapedName } from './tree-names.ts';
 import { JSON_STRING, literalOf, literalTextOf } from './typed-value.ts';
 
 /** Writes a name at a depth, with its value, or without one if an object follows. */
@@ -74,20 +75,35 @@ function lines(items: ReadonlyMap<string, Item>, line: Line): string {
   const pending: string[] = [];
   /** The earlier names with which this one begins. */
   const shorter: string[] = [];
+  const withSlash = new Set<string>();
+  /** Beside a value `a`, both `a/b` and `a~1b` would be written as `a/b`. */
+  const nameAt = (key: string, from: number, end: number, item: Item): string => {
+    const own = unescapedName(key.slice(from, end));
+    if (!own.includes('/')) return own;
+    const id = `${from} ${key.slice(0, from)}${own}`;
+    if (withSlash.has(id))
+      throw unusable(
+        item,
+        'gives the same name as a key with "/" for its "~1"',
+        'delete one of them',
+      );
+    withSlash.add(id);
+    return own;
+  };
   for (const [name, item] of [...items].toSorted((a, b) => (a[0] < b[0] ? -1 : 1))) {
     while (!name.startsWith(shorter.at(-1) ?? '')) shorter.pop();
     let [from, depth] = [0, 0];
     for (let end = name.indexOf('/'); end >= 0; end = name.indexOf('/', end + 1)) {
       if (shorter.some(({ length }) => length === end)) continue;
       if (!previous.startsWith(name.slice(0, end + 1))) {
-        pending.push(line(depth, name.slice(from, end), undefined));
+        pending.push(line(depth, nameAt(name, from, end, item), undefined));
         indents += depth;
       }
       [from, depth] = [end + 1, depth + 1];
     }
     if ((indents += depth) > MAX_INDENTS)
       throw unusable(item, 'is one of too many deep keys for one file', 'use fewer "/" in them');
-    pending.push(line(depth, name.slice(from), item));
+    pending.push(line(depth, nameAt(name, from, name.length, item), item));
     if (pending.length >= LINES_AT_ONCE) text += pending.splice(0).join('');
     previous = name;
     shorter.push(name);

@@ -1,7 +1,8 @@
-/** Says which values are literals (booleans, numbers, nulls and lists), and how they are stored. */
+/** Says which values are literals (booleans, numbers, nulls, lists and `{}`), and how they are stored. */
 import type { Item } from '../../client/item.ts';
 import { BOOLEAN_TYPE, isLiteralType, LITERAL_TYPE } from '../../kv/literal-types.ts';
 import { unusable } from './names.ts';
+import { EMPTY_OBJECT, isEmptyObject } from './tree-names.ts';
 import type { Wanted } from './wanted.ts';
 import { literalJson, literalType } from './yaml-literal.ts';
 
@@ -63,6 +64,7 @@ export function withType(wanted: Wanted, before: Item | undefined): Wanted {
 export function typeNameOf(value: Omit<Stored, 'key'>): string {
   const text = textIfLiteral(value);
   if (text === undefined) return value.contentType === BOOLEAN_TYPE ? 'boolean' : 'string';
+  if (text === EMPTY_OBJECT) return 'object';
   return { null: 'null', bool: 'boolean', int: 'number', float: 'number', list: 'list' }[
     literalType(text) ?? 'list'
   ];
@@ -72,7 +74,7 @@ export function typeNameOf(value: Omit<Stored, 'key'>): string {
 function textIfLiteral(value: Omit<Stored, 'key'>): string | undefined {
   if (!isLiteralType(value.contentType)) return undefined;
   const text = value.text.trim();
-  if (literalType(text) !== undefined || isList(text)) return text;
+  if (literalType(text) !== undefined || isList(text) || isEmptyObject(value)) return text;
   if (value.contentType !== BOOLEAN_TYPE) return undefined;
   if (TRUE.test(text)) return 'true';
   return FALSE.test(text) ? 'false' : undefined;
@@ -88,6 +90,7 @@ function isList(text: string): boolean {
 
 /** A list loses its spaces and needless escapes, as when it is read from a file. */
 function jsonOf(literal: string): string | undefined {
+  if (literal === EMPTY_OBJECT) return literal;
   if (!literal.startsWith('[')) return literalJson(literal);
   return literal.replaceAll(STRING_OR_SPACE, (_, string?: string) =>
     string === undefined ? '' : JSON.stringify(JSON.parse(string)),

@@ -1,6 +1,7 @@
 /** The keys that there should be, as a source says. */
 import { type Entry, fileName } from './entry.ts';
 import type { SettingsFormat } from './formats.ts';
+import { EMPTY_OBJECT, placeInTree } from './tree-names.ts';
 
 export interface Wanted {
   readonly key: Buffer;
@@ -37,4 +38,8 @@ export function wantedOf(
 
 export function placeOf({ file = 'the export', line }: Wanted): string {
   return fileName(file) + (line === undefined ? '' : `, line ${line}`);
+}
+
+export function treePlaceOf({ isLiteral, key, value }: Wanted): string {
+  return placeInTree(key.toString(), isLiteral === true && value.toString() === EMPTY_OBJECT);
 }

@@ -1,6 +1,6 @@
 /**
  * The booleans, numbers and nulls on which YAML 1.1 and 1.2 agree, and those of JSON. Everything else
- * is a string: `no`, `1_000`, `-.5`, dates, and numbers with a zero in front, such as `010`.
+ * is a string: `1_000`, `-.5`, dates, and numbers with a zero in front, such as `010`.
  */
 
 const JSON_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
@@ -10,6 +10,9 @@ const NOT_FINITE = /^(?:[+-]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$/;
 
 /** A number in JSON and YAML 1.2, but a string in YAML 1.1, as a commit id such as `12e4567` is meant. */
 export const BARE_EXPONENT = /^-?\d+(?:[eE][+-]?|\.\d+[eE])\d+$/;
+
+/** A boolean in YAML 1.1, which Python and Helm read, but a string in YAML 1.2. */
+export const UNCLEAR_BOOLEAN = /^(?:[yYnN]|[yY]es|YES|[nN]o|NO|[oO]n|ON|[oO]ff|OFF)$/;
 
 export type LiteralType = 'null' | 'bool' | 'int' | 'float';
 

@@ -14,11 +14,12 @@ import {
   type Scalar,
   type YAMLMap,
 } from 'yaml';
+import { CommandError, EXIT } from '../../process/exit-status.ts';
 import { printable } from '../../process/terminal-text.ts';
 import { countOf, newlinesIn, refusedAt, refuseRepeated } from './entry.ts';
 import { checkDepth, type FolderTotals, IN_PARTS, SPLIT, Tally } from './file-limits.ts';
 import { type Field, malformed, type Text, type Value } from './tree.ts';
-import { BARE_EXPONENT, literalType } from './yaml-literal.ts';
+import { BARE_EXPONENT, literalType, UNCLEAR_BOOLEAN } from './yaml-literal.ts';
 
 const STANDARD = 'tag:yaml.org,2002:';
 /** The failsafe schema has only strings, so every scalar arrives as it is written. */
@@ -27,6 +28,7 @@ const OPTIONS = { schema: 'failsafe', resolveKnownTags: false, uniqueKeys: false
 const MAX_TOKENS = 400_000;
 /** Text in double quotes is built character by character, so this many cost as much as a token. */
 const QUOTED_PER_TOKEN = 12;
+const SHOWN_LINES = 50;
 /** What opens a document or a collection costs more than one token. */
 const OPENING_TOKENS = new Map([
   [CST.DOCUMENT, 10],
@@ -57,8 +59,19 @@ export function yamlTree(
       );
     root ??= value;
   }
-  const { hasAliases } = resolver;
+  const { hasAliases, unclearLines } = resolver;
+  if (unclearLines.size > 0) throw unclearBooleans([...unclearLines]);
   return root === undefined || isEmpty(root) ? { hasAliases } : { root, hasAliases };
+}
+
+function unclearBooleans(lines: readonly number[]): Error {
+  const more = lines.length > SHOWN_LINES ? ` and ${lines.length - SHOWN_LINES} more` : '';
+  return new CommandError(
+    EXIT.failed,
+    `${lines.length > 1 ? 'lines' : 'line'} ${lines.slice(0, SHOWN_LINES).join(', ')}${more}: ` +
+      'yes, no, on, off, y and n are booleans for some YAML readers, and text for others',
+    ['write true or false, or put the word into quotes if it is text'],
+  );
 }
 
 function isEmpty(value: Value): boolean {
@@ -112,6 +125,7 @@ function* parse(text: string, lines: LineCounter, totals?: FolderTotals): Genera
 /** Visits each node once, in the order of the file, so an alias finds the last anchor before it. */
 class Resolver {
   hasAliases = false;
+  readonly unclearLines = new Set<number>();
   readonly #lineAt: (offset: number) => number;
   /** `open` until the end of its value. */
   readonly #anchors = new Map<string, Value | 'open'>();
@@ -122,7 +136,7 @@ class Resolver {
     this.#lineAt = lineAt;
   }
 
-  resolve(node: ParsedNode | null, near: number): Value {
+  resolve(node: ParsedNode | null, near: number, isName = false): Value {
     if (node === null) return { type: 'literal', text: '', line: near };
     const line = this.#lineAt(node.range[0]);
     if (isAlias(node)) return this.#aliased(node.source, line);
@@ -130,6 +144,7 @@ class Resolver {
     const tag = node.tag?.replace(STANDARD, '!!');
     if (!isScalar(node) && ![undefined, '!', isMap(node) ? '!!map' : '!!seq'].includes(tag))
       throw unsupported(tag ?? '', line);
+    if (!isName && isPlain(node) && UNCLEAR_BOOLEAN.test(node.source)) this.unclearLines.add(line);
     let value: Value;
     if (isScalar(node)) value = textOf(node, tag, line);
     else if (isSeq(node))
@@ -155,9 +170,16 @@ class Resolver {
     const seen = new Map<string, number>();
     for (const { key, value: written } of map.items) {
       const line = this.#lineAt(key.range[0]);
-      const name = isMergeKey(key) ? undefined : this.resolve(key, line);
+      const name = isMergeKey(key) ? undefined : this.resolve(key, line, true);
       const value = this.resolve(written, line);
       if (name !== undefined && !('text' in name)) throw refusedAt(line, 'a name must be text');
+      const firstMerge = name === undefined ? seen.get('<<') : undefined;
+      if (firstMerge !== undefined)
+        throw refusedAt(
+          line,
+          `"<<" is already in line ${firstMerge}`,
+          'merge them in one line, in which the earlier anchor wins:  <<: [*a, *b]',
+        );
       refuseRepeated(seen, name?.text ?? '<<', line);
       if (name === undefined) this.#merge(fields, value, line);
       else fields.set(name.text, { value, line });
@@ -177,9 +199,13 @@ class Resolver {
   }
 }
 
+function isPlain(node: ParsedNode): node is Scalar.Parsed {
+  return isScalar(node) && node.type === 'PLAIN' && node.tag === undefined;
+}
+
 function isMergeKey(key: ParsedNode): boolean {
   if (!isScalar(key) || key.value !== '<<') return false;
-  return key.tag === undefined ? key.type === 'PLAIN' : key.tag === `${STANDARD}merge`;
+  return key.tag === `${STANDARD}merge` || isPlain(key);
 }
 
 function textOf(node: Scalar.Parsed, tag: string | undefined, line: number): Text {

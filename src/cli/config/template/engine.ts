@@ -17,10 +17,14 @@ import {
   Value,
 } from 'liquidjs';
 import { printable } from '../../../process/terminal-text.ts';
+import { inShellQuotes } from '../env-writer.ts';
+import { EMPTY_OBJECT } from '../tree-names.ts';
 import { type Budget, MAX_ITEMS } from './budget.ts';
+import { isSameBoolean, LOGIC, registerConditions, selection } from './conditions.ts';
 import { asText, exact, jsonOf, Literal, parseJson } from './literal.ts';
 import { ARITHMETIC, calculate, sortedBy } from './numbers.ts';
 import { Patterns } from './patterns.ts';
+import { keepBackslashes } from './strings.ts';
 
 type Handler = Extract<FilterImplOptions, (...args: never) => unknown>;
 
@@ -35,6 +39,8 @@ const SPLITTING = /^(?:split|replace|remove)$/;
 const PARSED_CHARACTERS_PER_STEP = 4;
 /** For work that the budget does not see. */
 const RENDER_MS = 30_000;
+
+keepBackslashes();
 
 export class Engine {
   readonly #liquid: Liquid;
@@ -55,11 +61,13 @@ export class Engine {
       outputEscape: (value: unknown) => this.#harmless(value),
       operators: {
         ...defaultOperators,
+        ...LOGIC,
         contains: this.#contains,
         '==': this.#equals,
         '!=': (a: unknown, b: unknown, context: Context) => !this.#equals(a, b, context),
       },
     });
+    registerConditions(this.#liquid);
     this.#liquid.registerTag('case', TypedCase);
     this.#liquid.registerTag('echo', TypedEcho);
     this.#liquid.registerTag('cycle', TypedCycle);
@@ -74,12 +82,14 @@ export class Engine {
         return parseJson(String(value));
       },
       match: (value: unknown, pattern: unknown) => patterns.match(String(value), pattern),
-      shell: (value: unknown) => `'${String(value).replaceAll("'", "'\\''")}'`,
+      shell: (value: unknown) => inShellQuotes(String(value)),
     };
-    for (const [name, filter] of Object.entries(all)) {
-      const handler = typeof filter === 'function' ? filter : filter.handler;
-      this.#register(name, name in sources, handler);
-    }
+    for (const [name, own] of Object.entries(all))
+      this.#register(name, name in sources, function (value: unknown, ...given: unknown[]) {
+        const [chosen, args] = selection(name, given) ?? [name, given];
+        const filter = all[chosen] ?? own;
+        return (typeof filter === 'function' ? filter : filter.handler).call(this, value, ...args);
+      });
     for (const name of ['json', 'jsonify'])
       this.#liquid.registerFilter(name, { raw: RAW.test(name), handler: this.#json });
     this.#countBlocks();
@@ -166,7 +176,7 @@ export class Engine {
   readonly #equals = (a: unknown, b: unknown, context: Context): boolean => {
     if (Array.isArray(a) && Array.isArray(b)) this.#budget.read(a);
     if (a === b) exact(a);
-    return toValueSync(defaultOperators['==']?.(a, b, context)) === true;
+    return isSameBoolean(a, b) || toValueSync(defaultOperators['==']?.(a, b, context)) === true;
   };
 
   /** A stored list contains its items, also by their text, and any piece of its JSON with a quote. */
@@ -205,6 +215,7 @@ export class Engine {
 /** `false` is a setting, which no default may replace. */
 function isUnset(given: unknown): boolean {
   const value: unknown = toValue(given) ?? '';
+  if (given instanceof Literal && String(given).trim() === EMPTY_OBJECT) return true;
   return value === '' || (Array.isArray(value) && value.length === 0);
 }
 
@@ -243,7 +254,7 @@ class TypedCase extends CaseTag {
     for (const { templates, values } of this.branches) {
       for (const token of values) {
         const value = yield evalToken(token, context, true);
-        if ((yield defaultOperators['==']?.(target, value, context)) !== true) continue;
+        if ((yield context.opts.operators['==']?.(target, value, context)) !== true) continue;
         hasMatched = true;
         yield renderer.renderTemplates(templates, context, emitter);
         break;

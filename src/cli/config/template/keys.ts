@@ -3,6 +3,7 @@ import type { Item } from '../../../client/item.ts';
 import { printable } from '../../../process/terminal-text.ts';
 import { byName, textOf } from '../names.ts';
 import type { PrefixesRead } from '../prefixes.ts';
+import { unescapedName, withoutFilled } from '../tree-names.ts';
 import { literalOf } from '../typed-value.ts';
 import { Literal } from './literal.ts';
 
@@ -14,16 +15,29 @@ interface Listed {
 
 const RELATIVE = './';
 
+/** A name with a slash is found both as it was in its file, and as it is in its key. */
 class Index {
-  readonly items: ReadonlyMap<string, Item>;
+  readonly #items: ReadonlyMap<string, Item>;
+  readonly #unescaped = new Map<string, Item>();
   #sorted: readonly (readonly [string, Item])[] | undefined;
 
   constructor(read: PrefixesRead) {
-    this.items = byName(read);
+    this.#items = withoutFilled(byName(read));
+    for (const [name, item] of this.#items)
+      if (name.includes('~')) this.#unescaped.set(unescapedName(name), item);
   }
 
-  *within(prefix: string): Iterable<readonly [string, Item]> {
-    const sorted = (this.#sorted ??= [...this.items].toSorted((a, b) => (a[0] < b[0] ? -1 : 1)));
+  get(name: string): Item | undefined {
+    return this.#items.get(name) ?? this.#unescaped.get(name);
+  }
+
+  /** The items by the rest of their names. */
+  *within(given: string): Iterable<readonly [string, Item]> {
+    const prefix = unescapedName(given);
+    const sorted = (this.#sorted ??= Array.from(
+      this.#items,
+      ([name, item]) => [unescapedName(name), item] as const,
+    ).toSorted((a, b) => (a[0] < b[0] ? -1 : 1)));
     let from = 0;
     for (let to = sorted.length; from < to;) {
       const middle = (from + to) >>> 1;
@@ -32,7 +46,7 @@ class Index {
     }
     for (let one = sorted[from]; one !== undefined; one = sorted[(from += 1)]) {
       if (!one[0].startsWith(prefix)) return;
-      yield one;
+      yield [one[0].slice(prefix.length), one[1]];
     }
   }
 }
@@ -50,7 +64,7 @@ export class TemplateKeys {
 
   key(name: unknown, fallback: readonly unknown[]): unknown {
     const [index, key] = this.#find(name);
-    const item = index.items.get(key);
+    const item = index.get(key);
     if (item !== undefined) return this.#valueOf(item);
     if (fallback.length > 0) return fallback[0];
     const places = index === this.#whole ? [''] : this.#read.prefixes.map(({ prefix }) => prefix);
@@ -60,9 +74,9 @@ export class TemplateKeys {
 
   list(name: unknown): readonly Listed[] {
     const [index, prefix] = this.#find(name);
-    return Array.from(index.within(prefix), ([key, item]) => ({
+    return Array.from(index.within(prefix), ([rest, item]) => ({
       key: item.key,
-      name: key.slice(prefix.length),
+      name: rest,
       value: this.#valueOf(item),
     }));
   }

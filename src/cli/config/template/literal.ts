@@ -1,5 +1,5 @@
 /**
- * A boolean, number, null or list in a template. Conditions, loops and `json` see its type. All else
+ * A boolean, number, null, list or `{}` in a template. Conditions, loops and `json` see its type. All else
  * sees its text, so `1.10` and long numbers are written as they are stored.
  */
 import { randomUUID } from 'node:crypto';
@@ -14,7 +14,7 @@ export const INTEGER = /^[+-]?\d{1,1000}$/;
 export class Literal extends Drop implements Comparable {
   readonly #text: string;
   readonly #json: string;
-  #list: unknown;
+  #parsed: unknown;
 
   constructor(text: string, json: string) {
     super();
@@ -22,21 +22,25 @@ export class Literal extends Drop implements Comparable {
     this.#json = json;
   }
 
-  /** The JSON of a literal that is no list. */
+  get #hasItems(): boolean {
+    return this.#json.startsWith('[') || this.#json.startsWith('{');
+  }
+
+  /** The JSON of a boolean, a number or null. */
   static scalarJson(value: unknown): string | undefined {
-    return value instanceof Literal && !value.#json.startsWith('[') ? value.#json : undefined;
+    return value instanceof Literal && !value.#hasItems ? value.#json : undefined;
   }
 
   /** What `if` and `for` see. Any text is true for them. */
   override valueOf(): unknown {
     if (this.#json === 'null') return null;
-    if (this.#json.startsWith('[')) return (this.#list ??= parseJson(this.#json));
+    if (this.#hasItems) return (this.#parsed ??= parseJson(this.#json));
     return this.#json !== 'false' && this.#text;
   }
 
   /** What has the properties, such as `size`. */
   toLiquid(): unknown {
-    return this.#json.startsWith('[') ? this.valueOf() : this.#text;
+    return this.#hasItems ? this.valueOf() : this.#text;
   }
 
   [Symbol.toPrimitive](): string {
@@ -55,7 +59,7 @@ export class Literal extends Drop implements Comparable {
     // `nil`, `empty` and `blank`. Liquid takes `false` for blank, which would drop a setting.
     if (other instanceof Drop && typeof other['equals'] === 'function')
       return this.#json !== 'false' && toValueSync(other['equals'](this.valueOf())) === true;
-    const own = this.#json.startsWith('[') ? JSON.stringify(this.valueOf()) : this.#json;
+    const own = this.#hasItems ? JSON.stringify(this.valueOf()) : this.#json;
     return own === JSON.stringify(other ?? null);
   }
 

@@ -7,6 +7,8 @@ import type { Budget } from './budget.ts';
 const MAX_PATTERN_CHARACTERS = 10_000;
 /** At worst, each character goes through each instruction of the compiled pattern. */
 const INSTRUCTIONS_PER_STEP = 64;
+/** People escape these to be safe, which JavaScript refuses in a pattern for Unicode. */
+const PLAIN_PUNCTUATION = /^[ !"#%&',\-:;<=>@_`~]$/;
 
 export class Patterns {
   readonly #budget: Budget;
@@ -27,7 +29,10 @@ export class Patterns {
   #compile(pattern: string): RE2JS {
     if (pattern.length > MAX_PATTERN_CHARACTERS)
       throw new Error(`the pattern has more than ${MAX_PATTERN_CHARACTERS} characters`);
-    const translated = RE2JS.translateRegExp(new RegExp(pattern, 'u')).replaceAll(
+    const strict = pattern.replaceAll(/\\(.)/gs, (whole, after: string) =>
+      PLAIN_PUNCTUATION.test(after) ? `\\x${after.charCodeAt(0).toString(16)}` : whole,
+    );
+    const translated = RE2JS.translateRegExp(new RegExp(strict, 'u')).replaceAll(
       /(\\p\{)(?:Script|sc|General_Category|gc)=/gi,
       '$1',
     );
