@@ -1,11 +1,10 @@
-/** What `synod render` leaves on disk: for other users, in mounts, and after the last release. */
+/** What `synod render` leaves on disk: for other users, in mounts, and after version 0.8.0. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect } from '../../src/client/client.ts';
 import { findProgram } from '../harness/compatibility/programs.ts';
-import { LAST_RELEASE } from '../released/releases.ts';
 import { sharedCluster } from '../support/cluster.ts';
 import { buildRelease, whyNoRelease } from '../support/released-build.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -217,17 +216,20 @@ test('a second render is refused, until the first has died', async ({ skip }) =>
   expect(await run('render --to out/')).toMatchObject(OK);
 });
 
+/** Version 0.8.0, whose rendered folder is a link. */
+const LINKING_RELEASE = '587d6594';
+
 test.for([
   ['out/', 'out/d/b', 2],
   ['out.json', 'out.json', 1],
 ] as const)(
-  'the output %s of the last release is taken over, with its pending reload',
+  'the output %s of 0.8.0 is taken over, with its pending reload',
   { timeout: 400_000 },
   async ([to, file, entries], { skip }) => {
-    const why = whyNoRelease(LAST_RELEASE.commit);
+    const why = whyNoRelease(LINKING_RELEASE);
     skip(why !== undefined, why);
     const { change, clientUrl, cwd, run, sh, start } = await open();
-    const { folder, node } = buildRelease(LAST_RELEASE.commit);
+    const { folder, node } = buildRelease(LINKING_RELEASE);
     const main = path.join(folder, path.relative('.', MAIN));
     const old = new SynodCommand([clientUrl], {}, { node, main });
     expect(await start(`render --to ${to} --mode 640`, [], old).ended).toMatchObject(OK);
