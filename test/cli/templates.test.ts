@@ -228,6 +228,8 @@ test.for([
   [String.raw`[^\s\n\;\"]+`, 'sn', 'a b'],
   [String.raw`a\u002Eb`, 'a.b', 'a;b'],
   [String.raw`\ba\x2E\u{62}`, 'a.b', 'a;b'],
+  [String.raw`[^\\\\/]+`, 'ab', 'a\\b'],
+  [String.raw`[a\\-z]+`, 'a-z', 'b'],
   [String.raw`a\\\\b`, 'a\\b', 'a'],
 ])('the pattern %s keeps its backslashes', ([pattern, good = '', bad = '']) => {
   const template = `{{ v | match: "${pattern}" }}`;
@@ -248,6 +250,13 @@ test.for([String.raw`{{ v | match: "[^\\\s]+" }}`, String.raw`{{ "C:\temp\data" 
   'it is unclear which backslashes of %s are meant',
   (template) => {
     expect(() => withText('a b', `\n${template}`)).toThrow(/line 2: .*write each .* twice/);
+  },
+);
+
+test.for([String.raw`[^\\/]+`, String.raw`[^\\;]+`, String.raw`[^\\\"]+`])(
+  'the pattern %s does not let a backslash through',
+  (pattern) => {
+    expect(() => withText('a\\b', `{{ v | match: "${pattern}" | raw }}`)).toThrow('it is unclear');
   },
 );
 

@@ -7,6 +7,11 @@ import { Tokenizer } from 'liquidjs';
 const ESCAPE = /\\(u[\dA-Fa-f]{4}|.)/gs;
 const CONTROLS: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
 const BEFORE_PATTERN = /(?<=\|\s*match\s*:\s*)/y;
+/** An escape of a character that needs none. A `-` may need one, in a class. */
+const NEEDLESS_ESCAPE = /(?<!\\)(?:\\\\)*\\[ !"#%&',/:;<=>@_`~]/;
+const MIXED =
+  'some backslashes of this string begin an escape, and some do not: write each real backslash twice';
+const UNCLEAR = String.raw`it is unclear whether \\ in this pattern is an escape or matches a backslash: write \\\\ to match one, and none before punctuation such as / or ;`;
 
 /** Liquid has no option for this, and makes tokenizers in many places. So this changes them all. */
 export function keepBackslashes(): void {
@@ -16,12 +21,13 @@ export function keepBackslashes(): void {
     const token = readQuoted.call(this);
     if (token === undefined) return undefined;
     BEFORE_PATTERN.lastIndex = token.begin;
-    const content = contentOf(token.getText().slice(1, -1), BEFORE_PATTERN.test(this.input));
-    if (content !== undefined) return Object.assign(token, { content });
-    throw this.error(
-      'some backslashes of this string begin an escape, and some do not: write each real backslash twice',
-      token.begin,
-    );
+    const [written, isPattern] = [token.getText().slice(1, -1), BEFORE_PATTERN.test(this.input)];
+    const content = contentOf(written, isPattern);
+    if (content === undefined) throw this.error(MIXED, token.begin);
+    // The author of `[^\\/]` means to exclude the backslash too.
+    if (isPattern && written.includes('\\\\') && NEEDLESS_ESCAPE.test(content))
+      throw this.error(UNCLEAR, token.begin);
+    return Object.assign(token, { content });
   };
 }
 
