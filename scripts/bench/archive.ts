@@ -112,6 +112,10 @@ export async function measureArchive(
         keyFile,
         '--config',
         leader.plan.configFile,
+        '--members',
+        JSON.stringify([
+          { id: leader.id, peerUrl: leader.plan.peerUrl, clientUrl: leader.clientUrl },
+        ]),
         '--data-dir',
         dataDir,
       );

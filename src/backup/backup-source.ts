@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Flaw } from '../kv/soundness/repair-draft.ts';
 import { messageOf } from '../runtime/errors.ts';
-import { openScratch } from '../recovery/scratch-directory.ts';
+import { openScratch, type Scratch } from '../recovery/scratch-directory.ts';
 import { openLevelDatabase } from '../storage/database/level-database.ts';
 import { inputStream, isStandardInput, rawInput } from '../recovery/input-stream.ts';
 import { type ByteStream, withBackup } from '../recovery/backup-streams.ts';
@@ -151,13 +151,14 @@ export const withDatabase: WithDatabase = (use) =>
 
 /** Calls `use` with an unused path in a private temporary directory, and cleans up afterwards. */
 async function inScratch<Result>(use: (unused: string) => Promise<Result>): Promise<Result> {
-  const scratch = openScratch(undefined, []);
+  let scratch: Scratch | undefined;
   try {
+    scratch = await openScratch(undefined, []);
     return await use(path.join(scratch.path, 'source'));
   } catch (error) {
     if (!/no space left/i.test(messageOf(error))) throw error;
     throw new BackupError('no-scratch-space', messageOf(error));
   } finally {
-    scratch.remove();
+    await scratch?.remove();
   }
 }

@@ -131,8 +131,8 @@ function addRestore(program: StrictCommand, { isInstalled }: CalledAs): void {
       usage: 'restore FROM --config FILE',
       summary: 'make a new cluster from a backup or archive',
       description:
-        'It fills the data directory of a new replica. Started on it, the replica is a cluster of ' +
-        'its own, to which others can be added. FROM is a file, a folder, s3://BUCKET/PATH, or - ' +
+        'It fills the data directory of one replica, the member with the lowest id. Started on it, ' +
+        'that is a new cluster, to which you add the others. FROM is a file, a folder, s3://BUCKET/PATH, or - ' +
         'for standard input. For a cluster from "synod init", use "synod init --restore".',
       examples: [
         ['restore today.backup --config replica-1.json', ''],

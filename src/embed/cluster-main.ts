@@ -2,9 +2,7 @@
  * The child process behind `startCluster`. It runs the replicas and the proxies between them, and
  * deletes their data when it is stopped or its parent exits. Options arrive as a JSON argument.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { messageOf } from '../runtime/errors.ts';
 import type { Links } from '../dev/links/links.ts';
@@ -12,6 +10,7 @@ import { layOutReplicas } from '../dev/processes/cluster-layout.ts';
 import { ReplicaProcess } from '../dev/processes/replica-process.ts';
 import { waitFor } from '../dev/processes/wait.ts';
 import { keepDebuggerClosed } from '../process/early-signals.ts';
+import { openTemporaryFolder } from '../storage/directory/temporary-folder.ts';
 import type { Action, ClusterOptions } from './cluster.ts';
 
 const SERVER = fileURLToPath(new URL('../main.js', import.meta.url));
@@ -20,8 +19,9 @@ const LEADER_MS = 20_000;
 /** A temporary cluster skips the disk space reserve file, which is slow to write. */
 const LIMITS = { diskReserveBytes: 0 };
 
+keepDebuggerClosed();
 const options: ClusterOptions = JSON.parse(process.argv[2] ?? '');
-const directory = mkdtempSync(path.join(tmpdir(), 'synod-cluster-'));
+const { erase, path: directory } = await openTemporaryFolder(tmpdir());
 const isolated = new Set<number>();
 /** Fatal messages and non-log output from the replicas, such as configuration errors. */
 const errors = new Set<string>();
@@ -107,8 +107,7 @@ async function end(): Promise<never> {
   return process.exit();
 }
 
-keepDebuggerClosed();
-process.once('exit', () => rmSync(directory, { recursive: true, force: true, maxRetries: 5 }));
+process.once('exit', erase);
 // Ignore write errors: they mean that the parent, which reads the log, has exited.
 process.stdout.on('error', () => undefined);
 for (const event of ['disconnect', 'SIGTERM', 'SIGINT']) process.on(event, () => void end());

@@ -3,7 +3,7 @@
  * manifest, need no `lookup`, and outlive an uninstall as the volumes do.
  */
 import { randomBytes, X509Certificate } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,6 +13,7 @@ import { PortTls } from '../certificates/port-tls.ts';
 import { tryAsPeers } from '../certificates/trial-handshake.ts';
 import { readAdminToken, readSecrets } from '../config/secret.ts';
 import { UsageError } from '../process/exit-status.ts';
+import { openTemporaryFolder } from '../storage/directory/temporary-folder.ts';
 import { hasSecret } from './declarations.ts';
 import type { ReleaseObjects, SecretFiles } from './release-objects.ts';
 import { idsUpTo, type Plan, podMember } from './release.ts';
@@ -126,13 +127,13 @@ async function inFolder<T>(
   files: SecretFiles,
   use: (folder: string) => Promise<T> | T,
 ): Promise<T> {
-  const folder = mkdtempSync(join(tmpdir(), 'synod-secret-'));
+  const { path: folder, remove } = await openTemporaryFolder(tmpdir());
   try {
     for (const [name, text] of Object.entries(files))
       writeFileSync(join(folder, name), text, { encoding: 'latin1', mode: 0o600 });
     return await use(folder);
   } finally {
-    rmSync(folder, { recursive: true });
+    await remove();
   }
 }
 

@@ -1,28 +1,27 @@
-/** A temporary directory for database copies. Deleted on exit, except after SIGKILL. */
-import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
+/** A temporary directory for database copies. Deleted on exit or, after SIGKILL, by the next run. */
+import { realpathSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, sep } from 'node:path';
+import { sep } from 'node:path';
 import { messageOf } from '../runtime/errors.ts';
 import { onInterruption } from '../process/interruption.ts';
 import { StorageError } from '../storage/database/storage-error.ts';
+import { openTemporaryFolder } from '../storage/directory/temporary-folder.ts';
 
 export interface Scratch {
   readonly path: string;
-  remove(): void;
+  remove(): Promise<void>;
 }
 
 /** Creates the scratch directory, which must be outside the surviving directories (`roots`). */
-export function openScratch(base: string | undefined, roots: readonly string[]): Scratch {
+export async function openScratch(
+  base: string | undefined,
+  roots: readonly string[],
+): Promise<Scratch> {
   const parent = realParent(base ?? tmpdir());
   refuseWithin(parent, roots);
-  const path = mkdtempSync(join(parent, 'synod-recover-'));
-  const erase = (): void => rmSync(path, { recursive: true, force: true, maxRetries: 3 });
-  const release = onInterruption(erase);
-  const remove = (): void => {
-    erase();
-    release();
-  };
-  return { path, remove };
+  const folder = await openTemporaryFolder(parent);
+  const release = onInterruption(folder.erase);
+  return { path: folder.path, remove: () => folder.remove().finally(release) };
 }
 
 /** Throws a `StorageError` if the path is inside one of the `roots`. */

@@ -145,13 +145,13 @@ describe('restore', () => {
     expect(newFiles()).toEqual([]);
   });
 
-  test('warns against restoring on every member', async () => {
+  test('refuses to restore on every member', async () => {
     const members = [1, 2].map((id) => {
       const [peerUrl, clientUrl] = [1, 2].map((port) => `http://127.0.0.1:${id}${port}`);
       return { id, peerUrl, clientUrl };
     });
-    const restore = `synod restore good --config new.json --members '${JSON.stringify(members)}'`;
-    expect(await shell(restore)).toMatchObject(failure(0, /other members .* \(2\)/));
+    const restore = `synod restore good --config new.json --replica-id 2 --members '${JSON.stringify(members)}'`;
+    expect(await shell(restore)).toMatchObject(failure(2, /only replica 1,/));
   });
 });
 

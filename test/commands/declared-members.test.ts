@@ -109,7 +109,7 @@ test('a preferred voter takes over without a failed write, and a restore drops p
   const backup = join(temporaryFolder(), 'today.backup');
   await synod.output('backup', backup);
   const restored = await layOutCluster({ replicas: 3 });
-  const sole = restored.replica(preferred);
+  const sole = restored.replica(1);
   await synod.output('restore', backup, '--config', sole.plan.configFile);
   for (const one of THREE) restored.replica(one).start();
   const other = new SynodCommand([sole.clientUrl]);

@@ -131,7 +131,7 @@ it('saves the last write of a quiet cluster, which only the log has', async () =
   const client = clientOf(clients, leader);
   for (const value of ['first', 'last']) await client.put('key', value);
   await cluster.kill();
-  const fresh = inDirectory(cluster, leader.id, join(folder(), 'new'));
+  const fresh = inDirectory(cluster, 1, join(folder(), 'new'));
   const made = await recover(
     '--dir',
     leader.plan.directory,

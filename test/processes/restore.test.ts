@@ -51,7 +51,7 @@ async function openFolder() {
     });
     expect(files()).toEqual(before);
   };
-  return { cwd, interrupt, port, synod };
+  return { cwd, files, interrupt, port, synod };
 }
 
 test.each([
@@ -79,6 +79,23 @@ test.each([
   // Of a backup, it is the restore that warns.
   for (const warning of [REVOKED, VOID])
     expect(stderr.includes(warning)).toBe(!args.includes('--backup'));
+});
+
+test('the next command removes the copies of one that was killed, but not of one that lives', async () => {
+  const { cwd, files, port, synod } = await openFolder();
+  await synod.run(['init', `127.0.0.1:${port}`], { cwd });
+  const copies = () => files().filter((file) => /synod-scratch-.*\/(state|log)\//.test(file));
+  const restore = ['init', '--restore', BACKUP];
+  const stopped = synod.start(restore, { cwd, env: signalledMidway('SIGSTOP') });
+  await eventually(() => files().some((file) => file.endsWith('identity.json')));
+  const before = copies();
+  expect(before).not.toEqual([]);
+  expect(await synod.run(restore, { cwd })).toMatchObject({ status: 0 });
+  expect(copies()).toEqual(expect.arrayContaining(before));
+  stopped.signal('SIGKILL');
+  await stopped.ended;
+  expect(await synod.run(restore, { cwd })).toMatchObject({ status: 0 });
+  expect(files().filter((file) => file.includes('synod-scratch-'))).toEqual([]);
 });
 
 test('dev --restore can be interrupted, and serves a cluster with tokens, also after a restart', async () => {

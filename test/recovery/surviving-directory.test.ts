@@ -295,7 +295,7 @@ test('a directory that is marked as suspect says so, and makes nothing certain',
 
 test('copies are never made inside a directory that is read', async () => {
   const root = await directory();
-  expect(() => openScratch(root, [root])).toThrow('which must not be changed');
-  expect(() => openScratch(join(root, 'log'), [root])).toThrow('which must not be changed');
-  expect(() => openScratch(join(root, 'none'), [])).toThrow('cannot copy into');
+  await expect(openScratch(root, [root])).rejects.toThrow('which must not be changed');
+  await expect(openScratch(join(root, 'log'), [root])).rejects.toThrow('which must not be changed');
+  await expect(openScratch(join(root, 'none'), [])).rejects.toThrow('cannot copy into');
 });

@@ -57,8 +57,6 @@ export class Bed {
   readonly system: System;
   readonly leader: SystemReplica;
   readonly directory: string;
-  /** Of a replica of Synod. */
-  readonly configFile: string;
   readonly http: HttpClient;
   /** For the pages of the etcd port that are no methods. */
   readonly plain: HttpClient;
@@ -75,8 +73,7 @@ export class Bed {
   readonly #stored = new Set<string>();
   #names = 0;
 
-  constructor(system: System, leader: SystemReplica, directory: string, configFile = '') {
-    this.configFile = configFile;
+  constructor(system: System, leader: SystemReplica, directory: string) {
     this.system = system;
     this.leader = leader;
     this.directory = directory;

@@ -7,6 +7,9 @@ import { many } from '../turns/site.ts';
 import { at, expectAt, expectThat, textAt } from '../turns/turn-clients.ts';
 import { type Bed, type Job, VALUE_BYTES } from './bed.ts';
 
+/** The members of a restored cluster that is never started. */
+const ALONE = '[{"id":1,"peerUrl":"http://127.0.0.1:7601","clientUrl":"http://127.0.0.1:7600"}]';
+
 const HOUR = { ttl: '1h' };
 const NAME = Buffer.from('one');
 const RULES = [{ allow: 'read', keys: 'app/' }] as const;
@@ -57,7 +60,7 @@ function backupJobs(keys: number): readonly Job[] {
       sizes,
       setUp: saveBackup,
       before: (b) => remove(b, 'restored'),
-      cli: (b) => b.synod(`restore saved --config ${b.configFile} --data-dir restored`),
+      cli: (b) => b.synod(`restore saved --replica-id 1 --members ${ALONE} --data-dir restored`),
       etcdctl: (b) => b.run(['etcdutl', 'snapshot', 'restore', 'saved', '--data-dir', 'restored']),
     },
   ];

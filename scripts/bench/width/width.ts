@@ -115,7 +115,7 @@ async function startBeds(plan: WidthPlan): Promise<readonly Bed[]> {
   const directory = resolve(plan.directory);
   const synod = await startWithAdmin({ replicas: REPLICAS, directory: join(directory, 'synod') });
   const leader = await synod.cluster.leader();
-  const beds = [new Bed(synod, leader, join(directory, 'synod-files'), leader.plan.configFile)];
+  const beds = [new Bed(synod, leader, join(directory, 'synod-files'))];
   if (!plan.programs.includes('etcd')) return beds;
   const etcd = await startEtcd(REPLICAS, join(directory, 'etcd'));
   return [...beds, new Bed(etcd, await etcd.leader(), join(directory, 'etcd-files'))];

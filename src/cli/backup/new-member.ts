@@ -8,7 +8,8 @@ import { MAX_SHORT_REVISION } from '../../storage/directory/unused-numbers.ts';
 import type { RestoreFlags } from './source-options.ts';
 
 /** The instruction printed for the operator once the new cluster exists. */
-export const NEXT_STEP = 'start this replica, then add others with "synod members add"';
+export const NEXT_STEP =
+  'start this replica, then add others with "synod members add". They start with empty data directories';
 
 const CHECK_ACCESS = 'Before clients connect, check "synod access" and "etcdctl user list"';
 
@@ -50,17 +51,10 @@ export function loadNewMember(file: string | undefined, settings: ConfigSources)
 }
 
 /** Warnings to print on standard error once the new cluster exists. */
-export function warningsOn({ config, replicaId }: OwnMember, made: NewCluster): string {
-  const others = config.members.map(({ id }) => id).filter((id) => id !== replicaId);
-  const warnings: string[] = [];
-  if (others.length > 0) {
-    // Warn against restoring the other members too, which is the usual procedure in etcd.
-    warnings.push(
-      `do not repeat this for the other members of the configuration (${others.join(', ')}): ` +
-        'each would be a cluster of its own. Start them with empty data directories, and add them',
-    );
-  }
-  return [...warnings, ...dataWarnings(made)].map((warning) => `warning: ${warning}\n`).join('');
+export function warningsOn(made: NewCluster): string {
+  return dataWarnings(made)
+    .map((warning) => `warning: ${warning}\n`)
+    .join('');
 }
 
 export function repairWarnings(repairs: NewCluster['repairs']): readonly string[] {

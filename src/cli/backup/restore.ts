@@ -26,6 +26,7 @@ import { Output } from '../output.ts';
 import { amount } from '../progress.ts';
 import { backupFailure } from './failures.ts';
 import { dataWarnings, loadNewMember, NEXT_STEP, warningsOn } from './new-member.ts';
+import { refuseSecondCluster } from './second-cluster.ts';
 import { revisionText, type RestoreFlags, sourceOptions, withProgress } from './source-options.ts';
 
 export interface RestoreOptions extends RestoreFlags {
@@ -47,6 +48,7 @@ export async function restore(options: RestoreOptions, settings: ConfigSources):
   const own = loadNewMember(config, settings);
   if (file === undefined || file === '')
     throw new UsageError('--file: name the backup (--help explains)');
+  await refuseSecondCluster(own);
   const made = await restoreReplicas(file, options, own);
   const { head, keys, membership, moment, revision } = made;
   process.stdout.write(
@@ -54,7 +56,7 @@ export async function restore(options: RestoreOptions, settings: ConfigSources):
       `into ${own.dataDir}\nnew cluster ${membership.clusterId}, epoch ${membership.epoch}: only replica ${own.replicaId}; ` +
       `its revisions start above ${revision}\nits data is that of ${moment}\n${NEXT_STEP}\n`,
   );
-  process.stderr.write(warningsOn(own, made));
+  process.stderr.write(warningsOn(made));
 }
 
 /** The restore of `synod dev`. */

@@ -55,7 +55,7 @@ export async function restoreCluster(
     folder,
     old.filter((one) => retired.includes(one) || isLoopback(one.host)),
   );
-  const scratch = openScratch(folder.path, []);
+  const scratch = await openScratch(folder.path, []);
   try {
     const dataOf = ({ id }: Machine): string => path.join(scratch.path, `${id}`);
     const [first, ...others] = machines.map((machine) => {
@@ -79,7 +79,7 @@ export async function restoreCluster(
     );
     for (const warning of dataWarnings(made)) out.note(`Warning: ${warning}`);
   } finally {
-    scratch.remove();
+    await scratch.remove();
   }
   updateContexts(folder, machines, out);
   showNextSteps(folder, machines, retired, out);

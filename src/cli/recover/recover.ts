@@ -18,6 +18,7 @@ import { UsageError } from '../../process/exit-status.ts';
 import { interruptibly } from '../../process/interruption.ts';
 import { NoRoomError } from '../../recovery/database-copy.ts';
 import { loadNewMember, NEXT_STEP, repairWarnings, warningsOn } from '../backup/new-member.ts';
+import { refuseSecondCluster } from '../backup/second-cluster.ts';
 import { rebuildCluster, saveAsBackup } from '../../recovery/rebuild-cluster.ts';
 import { planRecovery } from '../../recovery/plan.ts';
 import { slotLines, summaryLines, survivorLines } from './report.ts';
@@ -54,6 +55,7 @@ function print(lines: readonly string[]): void {
 export async function recover(options: RecoveryOptions, settings: ConfigSources): Promise<void> {
   checkOptions(options, settings);
   const own = options.write === true ? loadNewMember(options.config, settings) : undefined;
+  if (own !== undefined) await refuseSecondCluster(own);
   try {
     await withCopies(options, own);
   } catch (error) {
@@ -98,13 +100,13 @@ async function withCopies(options: RecoveryOptions, own: OwnMember | undefined):
     refuseWithin(resolve(own.dataDir), roots);
   }
   if (options.backup !== undefined) refuseWithin(resolve(options.backup), roots);
-  const scratch = openScratch(options.scratch, roots);
+  const scratch = await openScratch(options.scratch, roots);
   const closers: Closers = [];
   try {
     await reportAndRebuild({ roots, options, own, scratch, closers });
   } finally {
     for (let close = closers.pop(); close !== undefined; close = closers.pop()) await close();
-    scratch.remove();
+    await scratch.remove();
   }
 }
 
@@ -165,5 +167,5 @@ async function reportAndRebuild(recovery: Recovery): Promise<void> {
       `with everything up to slot ${made.appliedUpTo}; its revisions start above ${made.revision}`,
     NEXT_STEP,
   ]);
-  process.stderr.write(warningsOn(own, made));
+  process.stderr.write(warningsOn(made));
 }

@@ -43,9 +43,25 @@ export interface DatabaseLock {
 export async function lockDatabase(path: string, scratch: string): Promise<DatabaseLock> {
   mkdirSync(scratch, { recursive: true });
   symlinkSync(join(path, LOCK), join(scratch, LOCK));
-  const level = new Level(scratch);
+  return holdNewLock(scratch);
+}
+
+/** Creates an empty database for the sake of its lock, which ends with this process at the latest. */
+export async function holdNewLock(path: string): Promise<DatabaseLock> {
+  const level = new Level(path);
   await level.open();
   return { release: () => level.close() };
+}
+
+/**
+ * Whether no other process has the lock of a database. No database meets both options, which LevelDB
+ * checks once it has the lock. So it stops before it writes, and this works on a full disk.
+ */
+export async function isLockFree(path: string): Promise<boolean> {
+  const failure = await new Level(path, { createIfMissing: false, errorIfExists: true })
+    .open()
+    .catch((error: unknown) => (error instanceof Error ? error.cause : undefined));
+  return failure instanceof Error && failure.message.startsWith('Invalid argument');
 }
 
 export function isLockedError(error: unknown): boolean {

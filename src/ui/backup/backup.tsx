@@ -31,7 +31,7 @@ const TEXT = texts(
     restore: 'Restore',
     secured:
       'For a cluster from “synod init”, this prepares the data of all machines, and prints how to install it:',
-    how: 'Otherwise a backup becomes a new cluster of one replica. Its configuration names itself as the only member, and an empty data directory.',
+    how: 'Otherwise a backup becomes a new cluster of one replica. Run this only once, for the member with the lowest id, whose data directory must be empty.',
     others: 'Then start that replica, and add the others in its web UI, under “Members”.',
   },
   {
@@ -47,7 +47,7 @@ const TEXT = texts(
     archive: '持续归档可存放在本地目录或 S3 中，能恢复到任意时间点：',
     restore: '恢复',
     secured: '若集群由“synod init”创建，以下命令会为每台机器准备好数据，并给出安装命令：',
-    how: '其他情况下，从备份恢复会得到一个单副本的新集群。配置文件的成员列表中只能有该副本，且数据目录必须为空。',
+    how: '其他情况下，从备份恢复会得到一个单副本的新集群。只需对编号最小的成员执行一次，其数据目录必须为空。',
     others: '恢复后启动该副本，再到“成员”页面添加其他副本。',
   },
 );
