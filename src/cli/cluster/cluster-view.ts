@@ -70,6 +70,19 @@ export async function viewFrom(
   }
 }
 
+/** What to tell the operator if the views, one for each endpoint, are of different clusters. */
+export function mixedClusters(
+  endpoints: readonly string[],
+  views: readonly (ClusterStatus | undefined)[],
+): string | undefined {
+  const ids = new Set(views.flatMap((view) => view?.clusterId ?? []));
+  if (ids.size <= 1) return undefined;
+  const groups = [...ids].map(
+    (id) => `${endpoints.filter((_, at) => views[at]?.clusterId === id).join(', ')} in ${id}`,
+  );
+  return `the endpoints belong to different clusters (${groups.join('; ')}): give clients the endpoints of a single cluster`;
+}
+
 /** Asks a replica for all members' reports. Empty if that fails. */
 export async function reportsFrom(
   session: Session,

@@ -11,6 +11,7 @@ import {
   countVoters,
   distinct,
   MAX_LAG,
+  mixedClusters,
   reportsFrom,
   viewFrom,
   votersSentence,
@@ -27,11 +28,10 @@ export async function health({ session }: Call<object>): Promise<number> {
   const { endpoints, out } = session;
   const views = await Promise.all(endpoints.map((endpoint) => viewFrom(session, endpoint)));
   const view = bestOf(views);
-  const checks = [
-    ...endpoints.map((endpoint, at) => endpointCheck(endpoint, views[at])),
-    ...sameClusterChecks(endpoints, views),
-  ];
-  if (view !== undefined) {
+  const checks = endpoints.map((endpoint, at) => endpointCheck(endpoint, views[at]));
+  const mixed = mixedClusters(endpoints, views);
+  if (mixed !== undefined) checks.push({ check: 'cluster', ok: false, detail: mixed });
+  else if (view !== undefined) {
     const own = views
       .filter((one) => one !== undefined)
       .filter(({ clusterId }) => clusterId === view.clusterId);
@@ -91,19 +91,6 @@ function endpointCheck(check: string, view: ClusterStatus | undefined): Check {
   if (view === undefined) return { check, ok: false, detail: 'does not answer' };
   const state = view.ready ? 'answers' : `is not ready: ${view.reasons.join('; ')}`;
   return { check, ok: view.ready, detail: `replica ${view.replica} ${state}` };
-}
-
-function sameClusterChecks(
-  endpoints: readonly string[],
-  views: readonly (ClusterStatus | undefined)[],
-): readonly Check[] {
-  const ids = new Set(views.flatMap((view) => view?.clusterId ?? []));
-  if (ids.size <= 1) return [];
-  const groups = [...ids].map(
-    (id) => `${endpoints.filter((_, at) => views[at]?.clusterId === id).join(', ')} in ${id}`,
-  );
-  const detail = `the endpoints belong to different clusters (${groups.join('; ')}): give clients the endpoints of a single cluster`;
-  return [{ check: 'cluster', ok: false, detail }];
 }
 
 function unreadyWarnings(views: readonly (ClusterStatus | undefined)[]): readonly Notice[] {

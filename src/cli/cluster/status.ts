@@ -3,6 +3,7 @@ import { type CatchUp, catchUpOf } from '../../client/catch-up.ts';
 import { hasHungDisk, type Unready, unreadyMembers } from '../../client/member-readiness.ts';
 import type { ClusterStatus, Member } from '../../client/routes/cluster.ts';
 import { textsOf } from '../../notices/notice.ts';
+import { CommandError, EXIT } from '../../process/exit-status.ts';
 import type { Call } from '../command-tree.ts';
 import { roundedDuration } from '../durations.ts';
 import { amount } from '../progress.ts';
@@ -10,11 +11,14 @@ import type { Session } from '../session.ts';
 import {
   countVoters,
   leadersReports,
+  mixedClusters,
   viewCluster,
   viewFrom,
   votersSentence,
   warningsOf,
 } from './cluster-view.ts';
+
+type Views = readonly (ClusterStatus | undefined)[];
 
 const HEAD = ['REPLICA', 'ROLE', 'APPLIED', 'LAG', 'DISK', 'CLIENTS'];
 const OPTIONAL = [
@@ -25,11 +29,14 @@ const OPTIONAL = [
 export async function status({ session }: Call<object>): Promise<void> {
   const { out } = session;
   const view = await viewCluster(session);
-  if (session.isJson) return out.json(view);
-  const [reports, warnings] = await Promise.all([
-    leadersReports(session, view),
-    findWarnings(session, view),
+  const [reports, views] = await Promise.all([
+    session.isJson ? [] : leadersReports(session, view),
+    viewsOfAll(session),
   ]);
+  const mixed = mixedClusters(session.endpoints, views);
+  if (mixed !== undefined) throw new CommandError(EXIT.unhealthy, mixed);
+  if (session.isJson) return out.json(view);
+  const warnings = findWarnings(view, views);
   const unready = unreadyMembers(view, reports);
   out.table(
     [...HEAD, ...optionalColumns(view).map(({ head }) => head)],
@@ -55,19 +62,20 @@ export async function status({ session }: Call<object>): Promise<void> {
   if (warnings.length > 0) out.note('For all checks, run:  synod health');
 }
 
-/** Also asks the other endpoints, except those that are known to be down. */
-async function findWarnings(session: Session, view: ClusterStatus): Promise<readonly string[]> {
-  const skipped = view.members.filter(({ id, reachable }) => id === view.replica || !reachable);
-  const views = session.endpoints
-    .filter((endpoint) => !skipped.some(({ clientUrl }) => clientUrl === endpoint))
-    .map((endpoint) => viewFrom(session, endpoint).catch(() => undefined));
+/** Also asks members that seem down: to its old cluster, a restored replica does not answer. */
+function viewsOfAll(session: Session): Promise<Views> {
+  const asked = session.endpoints.length === 1 ? [] : session.endpoints;
+  return Promise.all(asked.map((endpoint) => viewFrom(session, endpoint).catch(() => undefined)));
+}
+
+function findWarnings(view: ClusterStatus, views: Views): readonly string[] {
   const fullDisks = view.members
     .filter(({ disk, reachable, role }) => reachable && role === 'voter' && disk === 'full')
     .map(
       ({ id }) =>
         `the disk of replica ${id} is full: writes that add data fail if a quorum needs it`,
     );
-  return [...textsOf(warningsOf(view, await Promise.all(views))), ...fullDisks];
+  return [...textsOf(warningsOf(view, views)), ...fullDisks];
 }
 
 function catchUpSentence(id: number, catchUp: CatchUp): string {

@@ -26,6 +26,8 @@ const TEXT = texts(
     unwritable: (count: number) =>
       `nothing can be written until ${countText(count)} more ${count === 1 ? 'is' : 'are'} back`,
     unelectable: 'if the leader fails, no other can be elected',
+    mixed: (ids: readonly string[]) =>
+      `This address leads to different clusters (${ids.join(', ')}), which share neither keys nor locks. Let it lead to the replicas of only one.`,
   },
   {
     silent: (ids: readonly number[]) => `副本 ${ids.join('、')} 无响应。`,
@@ -43,6 +45,8 @@ const TEXT = texts(
     election: '选举完成后才能写入',
     unwritable: (count: number) => `至少还需恢复 ${count} 个副本才能写入`,
     unelectable: '一旦领导者故障，将无法重新选举',
+    mixed: (ids: readonly string[]) =>
+      `此地址指向多个不同的集群（${ids.join('、')}），它们的键和锁互不相通。请让它只指向同一个集群的副本。`,
   },
 );
 
@@ -72,6 +76,14 @@ export function HealthSentence({ health }: { readonly health: Health }): JSX.Ele
       {unready.length > 0 && <strong>{text.unready(unready)} </strong>}
       {clauses.join(text.comma)}
       {text.end}
+    </p>
+  );
+}
+
+export function MixedClusters({ ids }: { readonly ids: readonly string[] }): JSX.Element {
+  return (
+    <p class="notice bad cluster-health" role="status">
+      {TEXT.value.mixed(ids.toSorted())}
     </p>
   );
 }

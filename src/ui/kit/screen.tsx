@@ -9,7 +9,8 @@ import { hasMoved } from '../app/route.ts';
 import { askForFirstToken, may, question, rights } from './access.ts';
 import { lostAtMs } from './connection.ts';
 import { healthOf } from './health.ts';
-import { HealthSentence } from './health-sentence.tsx';
+import { HealthSentence, MixedClusters } from './health-sentence.tsx';
+import { isMixed } from './observations.ts';
 import { isRemoved, live, unready } from './live.ts';
 import { LostReplica, RemovedReplica } from './lost-replica.tsx';
 import { rightText, RuleList } from './rule-list.tsx';
@@ -78,6 +79,7 @@ export function Screen({ children, isOverview = false, needs, title }: ScreenPro
 
 function Health({ isAlwaysShown }: { readonly isAlwaysShown: boolean }): JSX.Element | null {
   const { failure, status } = live.value;
+  if (isMixed(live.value)) return <MixedClusters ids={live.value.clusters} />;
   if (isRemoved.value) return <RemovedReplica />;
   if (lostAtMs.value !== undefined) return <LostReplica status={status} />;
   if (failure !== undefined || status === undefined || status.members.length === 0) return null;
