@@ -16,6 +16,7 @@ import {
   settingsOf,
 } from './setting-sources.ts';
 import { withEtcdDefaults } from './etcd-settings.ts';
+import { withFoundedFile } from './founded-file.ts';
 import { withMemoryDefaults } from './memory-limit.ts';
 import { nearestOf } from './nearest-name.ts';
 import { readAdminToken, readSecrets, type Secrets } from './secret.ts';
@@ -56,7 +57,14 @@ export function loadConfig(sources: ConfigSources): LoadedConfig {
     return { type: 'refused', problems };
   }
   const isGiven = (path: readonly string[]): boolean => hasSetting(collected.settings, path);
-  const config = withMemoryDefaults(withEtcdDefaults(parsed.data, isGiven), isGiven);
+  // A file whose members are overridden may be a template for several clusters.
+  const isOfCluster =
+    parsed.data.relativePaths === 'file' || !collected.isFromFlagOrVariable('members');
+  const config = withFoundedFile(
+    withMemoryDefaults(withEtcdDefaults(parsed.data, isGiven), isGiven),
+    isOfCluster ? collected.file : undefined,
+    sources.env,
+  );
   const { adminTokenVariable, secretVariables } = collected;
   const twice = [
     ['secretFile', 'SYNOD_SECRET', secretVariables.secret] as const,

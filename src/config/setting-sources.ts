@@ -3,7 +3,7 @@
  * follow from the schema: `timing.tickMs` is `SYNOD_TIMING_TICK_MS` and `--timing-tick-ms`. The
  * schema checks the values later, and errors say where a value came from.
  */
-import { dirname, parse, resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { z } from 'zod';
 import { readConfigText, rereadProblem } from './config-file.ts';
 import type { Flag } from './flags.ts';
@@ -159,11 +159,8 @@ export function collectSources(sources: ConfigSources, schema: z.core.$ZodType):
     origins.set(setting.path.join('.'), ` (from ${from})`);
   }
   if (problems.length > 0) return { type: 'refused', problems };
-  if (configFile !== undefined && settings['relativePaths'] === 'file') {
-    // A default, because `synod init` writes no setting that the last release would refuse.
-    settings['foundedFile'] ??= `founded/${parse(configFile).name}.id`;
+  if (configFile !== undefined && settings['relativePaths'] === 'file')
     resolvePaths(settings, dirname(configFile), (name) => !origins.has(name));
-  }
   const fromFile = configFile === undefined ? '' : ` (in ${configFile})`;
   return {
     type: 'settings',

@@ -478,7 +478,8 @@ export const configSchema = z.strictObject({
     .exactOptional()
     .describe(
       'file outside dataDir in which the replica records its cluster; while it exists, the ' +
-        'replica founds no other. With relativePaths "file", the default for NAME.json is founded/NAME.id',
+        'replica founds no other. By default founded/NAME.id beside NAME.json, or else a file in ' +
+        '~/.local/state/synod/founded, or else DATA_DIR.founded',
     ),
   autoRejoin: z
     .boolean()

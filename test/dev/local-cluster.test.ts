@@ -97,6 +97,17 @@ describe('the data folder', () => {
     }
   });
 
+  test('forgets that its cluster was founded when that is deleted', () => {
+    const folder = makeFolder();
+    prepareFolder(folder, SHAPE);
+    mkdirSync(path.join(folder, 'founded'));
+    for (const name of ['replica-1.id', 'mine.id'])
+      writeFileSync(path.join(folder, 'founded', name), '');
+    deleteCluster(folder);
+    expect(existsSync(path.join(folder, 'founded', 'replica-1.id'))).toBe(false);
+    expect(existsSync(path.join(folder, 'founded', 'mine.id'))).toBe(true);
+  });
+
   test('is neither used nor deleted if another program created the files', () => {
     const folder = makeFolder();
     mkdirSync(path.join(folder, 'replica-2'));

@@ -73,3 +73,13 @@ test('with mayFound off, an empty replica founds nothing, and its log names the 
   expect(await replica.isReady()).toBe(false);
   expect(readdirSync(replica.plan.directory)).not.toContain('genesis.json');
 });
+
+test('a replica with a hand-written configuration founds no second cluster', async () => {
+  const replica = (await startCluster({ replicas: 1 })).replica(1);
+  await replica.kill();
+  rmSync(replica.plan.directory, { recursive: true });
+  replica.start();
+  const readiness = () => fetch(`${replica.clientUrl}/readyz?verbose`).then((one) => one.text());
+  await expect.poll(readiness, { timeout: LIMIT_MS }).toContain('founded/replica-1.id on every');
+  expect(readdirSync(replica.plan.directory)).not.toContain('genesis.json');
+});

@@ -8,6 +8,7 @@
  *     launcher.sock       the socket of the running launcher, which also serves as its lock
  *     links.sock          the control socket of the link proxies, while they run
  *     replica-N/          the data of a replica, written only by its process
+ *     founded/            the replicas' records that the cluster exists
  *     shim-N/             files that control its clock and disk while a fault affects them
  *     replica-N.json      its configuration, written at every start
  *     replica-N.pid       the id of its process
@@ -21,6 +22,7 @@ import {
   mkdirSync,
   readFileSync,
   readdirSync,
+  rmdirSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -203,8 +205,17 @@ export function deleteCluster(folder: string): void {
   for (const name of readdirSync(folder)) {
     if (ours.test(name)) rmSync(path.join(folder, name), { recursive: true });
   }
+  deleteRecords(path.join(folder, 'founded'));
   // Delete `cluster.json` last, so that an interrupted deletion can be retried.
   rmSync(path.join(folder, 'cluster.json'));
+}
+
+function deleteRecords(founded: string): void {
+  if (!existsSync(founded)) return;
+  for (const name of readdirSync(founded)) {
+    if (/^replica-\d+\.id/.test(name)) rmSync(path.join(founded, name));
+  }
+  if (readdirSync(founded).length === 0) rmdirSync(founded);
 }
 
 function isClusterFile(name: string): boolean {

@@ -4,7 +4,7 @@
  * keeps the replica from founding an empty cluster, and from serving a replaced one.
  */
 import { dirname, join } from 'node:path';
-import { makeDurableDirectory } from '../../runtime/durable-directory.ts';
+import { makeDurableDirectory, syncDirectory } from '../../runtime/durable-directory.ts';
 import { writeDurableFile } from '../../runtime/durable-file.ts';
 import { readFileIfThere } from './optional-file.ts';
 
@@ -16,6 +16,7 @@ export interface FoundingRecord {
 
 /** The file holds no secret, and root may write it before the service's user reads it. */
 const READABLE_BY_ALL = 0o644;
+const OPEN_FOLDER = 0o755;
 
 export function readFoundingRecord(file: string): FoundingRecord | undefined {
   const text = readFileIfThere(file);
@@ -29,7 +30,7 @@ export function writeFoundingRecord(file: string, clusterId: string, writer: num
   const old = readFoundingRecord(file);
   if (old?.clusterId === clusterId) return;
   const ids = new Set([clusterId, old?.clusterId ?? clusterId, ...(old?.replaced ?? [])]);
-  makeDurableDirectory(dirname(file));
+  makeDurableDirectory(dirname(file), syncDirectory, OPEN_FOLDER);
   writeDurableFile(file, `${[...ids].join('\n')}\n`, {
     draft: `${file}.${writer}.tmp`,
     mode: READABLE_BY_ALL,
