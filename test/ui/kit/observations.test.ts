@@ -23,9 +23,10 @@ test('the growth of the revision is the rate of changes', () => {
   expect(changesPerSecond(observe(first, statusWith({ revision: 27 }), 2000))).toBe(10);
 });
 
+const after = (...ids: readonly (string | null)[]) =>
+  ids.reduce((seen, clusterId) => observe(seen, statusWith({ clusterId }), 0), NOTHING_SEEN);
+
 test('an address that returns to an earlier cluster leads to several, unlike after a restore', () => {
-  const after = (...ids: readonly (string | null)[]) =>
-    ids.reduce((seen, clusterId) => observe(seen, statusWith({ clusterId }), 0), NOTHING_SEEN);
   expect(isMixed(after('a', null, 'a', 'b', 'b', 'c'))).toBe(false);
   const mixed = after('a', 'b', null, 'c', 'a');
   const later = (atMs: number) => observe(mixed, statusWith({ clusterId: 'a' }), atMs);
