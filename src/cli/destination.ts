@@ -1,7 +1,9 @@
 /** Resolves the target cluster: options override environment variables, which override contexts. */
+import path from 'node:path';
 import { endpointsIn, FILE_VARIABLES, type Secrets, withScheme } from '../client/environment.ts';
+import type { ClusterOptions } from '../client/printed-commands.ts';
 import { UsageError } from '../process/exit-status.ts';
-import { type Context, contextNamed, readContexts } from './contexts.ts';
+import { type Context, contextNamed, LOCAL, readContexts } from './contexts.ts';
 import { type CredentialFiles, Credentials } from './credentials.ts';
 
 export interface DestinationOptions extends CredentialFiles {
@@ -16,6 +18,8 @@ export interface Destination {
   readonly context: Context | undefined;
   /** Whether it is in use only because it is the current one. */
   readonly isImplied: boolean;
+  /** The options that lead here, also from a shell with other variables or another context. */
+  readonly cluster: ClusterOptions;
 }
 
 export function destinationOf(
@@ -40,7 +44,32 @@ export function destinationOf(
   );
   const list = given ?? context?.endpoints.join(',');
   const isImplied = context !== undefined && (given ?? named) === undefined;
-  return { endpoints: endpointsOf(list, credentials), credentials, context, isImplied };
+  const endpoints = endpointsOf(list, credentials);
+  const isLocalChosen = given === undefined && (named !== undefined || saved.contexts.length > 0);
+  const cluster = {
+    '--context': context?.name ?? (isLocalChosen ? LOCAL : options.context),
+    '--endpoints': given === undefined ? undefined : endpoints.map(withoutPassword).join(','),
+    ...fileOptions(credentials.files, context),
+  };
+  return { endpoints, credentials, context, isImplied, cluster };
+}
+
+function withoutPassword(endpoint: string): string {
+  return endpoint.replace(/(?<=\/\/)[^/]*@/, '');
+}
+
+/** Names the files that the context does not, with paths that hold in any folder. */
+function fileOptions(files: CredentialFiles, context: Context | undefined): ClusterOptions {
+  const own = (name: keyof CredentialFiles): string | undefined => {
+    const file = files[name];
+    return file === undefined || file === context?.[name] ? undefined : path.resolve(file);
+  };
+  return {
+    '--token-file': own('tokenFile'),
+    '--cacert': own('cacert'),
+    '--cert': own('cert'),
+    '--key': own('key'),
+  };
 }
 
 function originOf(endpoint: string): string {

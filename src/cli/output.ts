@@ -4,6 +4,7 @@
  * exact text, separated by tabs.
  */
 import { fchmodSync, fstatSync } from 'node:fs';
+import { type ClusterOptions, printedAdvice, printedCommand } from '../client/printed-commands.ts';
 import { CommandError, EXIT } from '../process/exit-status.ts';
 import { onTerminal, printable } from '../process/terminal-text.ts';
 import { displayWidth, padEnd } from './display-width.ts';
@@ -33,6 +34,8 @@ export class Output {
   readonly #notes: Sink;
   readonly #isColoured: boolean;
   #heldLines: string | undefined;
+  /** The cluster that printed commands go to. The session sets it. */
+  cluster: ClusterOptions = {};
 
   /** A non-empty `NO_COLOR` in `environment` turns colours off. */
   constructor(data: Sink, notes: Sink, environment: Readonly<Record<string, string | undefined>>) {
@@ -158,6 +161,21 @@ export class Output {
     const shown = this.hasNotesOnTerminal ? onTerminal(text) : text;
     const isProblem = /^(?:synod:|Warning)/.test(text);
     this.#notes.write(`${isProblem ? forStandardError('warning', shown) : shown}\n`);
+  }
+
+  /** A `synod` command for the user to run. */
+  command(...words: readonly string[]): string {
+    return printedCommand(words, this.cluster);
+  }
+
+  /** Completes the commands in a text of the CLI or of a replica. Not for keys and values. */
+  advice(text: string): string {
+    return printedAdvice(text, this.cluster);
+  }
+
+  /** Prints the warnings of a replica. */
+  warnings(texts: readonly string[]): void {
+    for (const text of texts) this.note(`Warning: ${this.advice(text)}`);
   }
 
   /** Replaces the last progress line. To be used on a terminal only. */

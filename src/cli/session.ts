@@ -27,7 +27,6 @@ import { claimText, refuseLongNote } from './keys/authorship-text.ts';
 import { variableWarnings } from './misspelled-variables.ts';
 import { Output } from './output.ts';
 import { runningDev } from './running-dev.ts';
-import { shellCommand } from '../client/shell-words.ts';
 
 /** The global options that every client command accepts. */
 export interface SessionOptions extends DestinationOptions {
@@ -116,6 +115,7 @@ export class Session {
     refuseLongNote(options.note, MAX_NOTE_BYTES);
     this.options = options;
     this.out = out;
+    out.cluster = destination.cluster;
     this.endpoints = destination.endpoints;
     this.context = destination.context;
     this.#isContextImplied = destination.isImplied;
@@ -335,7 +335,7 @@ export class Session {
     if (nowMs < (this.#watchNoteAtMs ?? Infinity)) return;
     this.#watchNoteAtMs = Infinity;
     this.out.note(
-      `synod: no replica at ${this.endpoints.join(', ')} can serve the watch (see "synod health"); trying again`,
+      `synod: no replica at ${this.endpoints.join(', ')} can serve the watch (see "${this.out.command('health')}"); trying again`,
     );
   }
 
@@ -402,8 +402,8 @@ export class Session {
       `unknown: sent to ${where}, ${why}; the write may have happened`,
       [
         check === undefined
-          ? `repeat it safely:  ${shellCommand(['synod', ...repeat])}`
-          : `check it:  ${shellCommand(['synod', ...check])}`,
+          ? `repeat it safely:  ${this.out.command(...repeat)}`
+          : `check it:  ${this.out.command(...check)}`,
       ],
     );
   }
@@ -417,10 +417,16 @@ export async function runReported(out: Output, run: () => Promise<number | void>
     const failure =
       error instanceof SynodError ? failureOf(error, 'not done') : backupFailure(error);
     const isExpected = failure instanceof CommandError;
-    out.note(`synod: ${messageOf(failure)}`);
-    if (isExpected) for (const hint of failure.hints) out.note(`  ${hint}`);
+    const message = messageOf(failure);
+    out.note(`synod: ${isFromCluster(failure) ? out.advice(message) : message}`);
+    if (isExpected) for (const hint of failure.hints) out.note(`  ${out.advice(hint)}`);
     return isExpected ? failure.status : EXIT.failed;
   }
+}
+
+/** A replica's message may have advice. The CLI's own have theirs in hints, and quote the user. */
+function isFromCluster(error: unknown): boolean {
+  return error instanceof SynodError || (error instanceof Error && isFromCluster(error.cause));
 }
 
 /** Returns the code of a `SynodError`, even one wrapped in a `CommandError`. */
@@ -446,6 +452,10 @@ export function failureOf(error: SynodError, undone: string): CommandError {
   const failed = (exit: number, text = `${undone}: ${detail}`, hints: readonly string[] = []) =>
     new CommandError(exit, text, hints, error);
   if (code === 'key_not_found') return failed(EXIT.noKey);
+  if (code === 'not_a_boolean') {
+    const hint = 'to make the key a string:  synod put KEY VALUE --type text/plain';
+    return failed(EXIT.failed, `${undone}: ${detail.replace(/: to make [^"]*$/, '')}`, [hint]);
+  }
   if (outcome === 'unknown') return failed(EXIT.unknown, `unknown: ${detail}`);
   if (outcome === 'applied') return failed(EXIT.failed, detail);
   if (isFromOtherPort(error)) {

@@ -82,7 +82,7 @@ describe.skipIf(!hasBrowser)('a folder', () => {
       view.tab.waitForEvent('download'),
       view.press('Export the folder'),
     ]);
-    await view.sees(/Exported 1,003 keys.* synod import out\.ndjson/);
+    await view.sees(/Exported 1,003 keys.* synod import out\.ndjson --endpoints=http/);
     const synod = (...args: string[]): string =>
       execFileSync(process.execPath, [CLI, ...args, '--endpoints', page().url], {
         encoding: 'utf8',

@@ -59,7 +59,9 @@ test('own leases and rates are set and shown, for tokens and users', async () =>
   const { admin, replica, web } = await setUp('1d');
   await run(admin, changeToken, 'web', { write: ['leases:own'], byteRate: '1KiB' });
   expect(await run(admin, access, '', {})).toMatch(/web\twrite leases:own\tany number\t.*\t1024\t/);
-  expect(await run(web, access, '', {})).toMatch(/^7: .*"read access": "synod access self"/);
+  expect(await run(web, access, '', {})).toMatch(
+    /^7: .*"read access": "synod access self --endpoints=\S+ --token-file=\S+"/,
+  );
   const [name, rates] = ['user:a/b %', { rate: '5', byteRate: '2kB' }];
   expect(await run(admin, changeToken, name, rates)).toMatch(/^1: .*no user with this name/);
   await order(replica, { type: 'usersChange', change: { type: 'userAdd', user: 'a/b %' } });

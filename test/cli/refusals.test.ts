@@ -59,7 +59,7 @@ describe('a refusal says what to do', () => {
     const endpoints = await answering(403, { code: 'forbidden', detail, reasonCode });
     const [status, said] = await readWith({ endpoints });
     expect(status).toBe(7);
-    expect(said).toContain('"synod access self" lists them');
+    expect(said).toMatch(/"synod access self --endpoints=[^"]+" lists them/);
   });
 
   test.each([

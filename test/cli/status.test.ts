@@ -15,7 +15,7 @@ test('status ends with the warnings and full disks, and points to health', async
     members: healthy.members.map((member) => ({ ...member, disk: 'full' })),
   });
   expect(await run({ endpoints: url }, status, '', {})).toMatch(
-    /^0: .*Warning: a token expires\nWarning: the disk of replica 1 is full.*synod health\n$/s,
+    /^0: .*Warning: a token expires\nWarning: the disk of replica 1 is full.*synod health --endpoints=\S+\n$/s,
   );
 });
 

@@ -278,7 +278,7 @@ describe('locks and leases', () => {
 
 /** Exactly this sentence. Only warnings may follow, such as those of a busy machine. */
 function statusNotes(sentence: string): RegExp {
-  return new RegExp(`^${sentence}\\.\n((Warning: .*\n)+For all checks, run:  synod health\n)?$`);
+  return new RegExp(`^${sentence}\\.\n((Warning: .*\n)+For all checks, run:  synod health.*\n)?$`);
 }
 
 describe('the cluster', () => {
@@ -484,7 +484,7 @@ test('a write without a response is reported as unknown, with the way to find ou
       status: 6,
       stdout: '',
       stderr: expect.stringMatching(
-        /^synod: unknown: sent to \S+, no response within 300 ms; the write may have happened\n {2}check it: {2}synod get greeting --meta\n$/,
+        /^synod: unknown: sent to \S+, no response within 300 ms; the write may have happened\n {2}check it: {2}synod get greeting --meta --endpoints=\S+\n$/,
       ),
     });
     const incremented = await synod('incr', 'count', '--timeout', '300ms');

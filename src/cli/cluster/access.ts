@@ -235,7 +235,7 @@ function noteOddPrefixes(session: Session, rules: readonly Rule[] = []): void {
     noteStraySpace(session, prefix, 'give it without the space with "synod access change"');
     if (prefix.includes('*'))
       session.out.note(
-        `Warning: * is not a wildcard, so the rule on ${prefix} covers only names that contain it. If you meant a pattern, give the text before the * with "synod access change".`,
+        `Warning: * is not a wildcard, so the rule on ${prefix} covers only names that contain it. If you meant a pattern, give the text before the * with "${session.out.command('access', 'change')}".`,
       );
   }
 }
@@ -251,7 +251,9 @@ function overlapSentence(overlap: string, { expired, remaining = overlap }: List
 function showToken({ options, session }: Call<TokenFileOptions>, issued: IssuedToken): void {
   const { token } = issued;
   const { output } = options;
-  needWholeOutput('the new token is lost: get another with "synod access renew NAME"');
+  needWholeOutput(
+    session.out.advice('the new token is lost: get another with "synod access renew NAME"'),
+  );
   if (output !== undefined && output !== '-') {
     try {
       createFile({ path: output, content: `${token}\n` });

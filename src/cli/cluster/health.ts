@@ -54,9 +54,9 @@ export async function health({ session }: Call<object>): Promise<number> {
   if (session.isJson) {
     out.json({ healthy: isHealthy, checks, ...warningFields(warnings) });
   } else {
-    for (const { check, detail, ok } of checks) out.verdict(ok, check, detail);
+    for (const { check, detail, ok } of checks) out.verdict(ok, check, out.advice(detail));
     // The checks have said why a replica is not ready.
-    for (const warning of textsOf(warningsOf(view, views))) out.note(`Warning: ${warning}`);
+    out.warnings(textsOf(warningsOf(view, views)));
   }
   return isHealthy ? EXIT.done : EXIT.unhealthy;
 }

@@ -28,7 +28,7 @@ export async function transfer({ args, options, session }: Call<ChangeOptions>):
   );
   if (moved === undefined) return;
   session.out.line(`replica ${moved.leader} leads`);
-  for (const warning of moved.warnings ?? []) session.out.note(`Warning: ${warning}`);
+  session.out.warnings(moved.warnings ?? []);
 }
 
 /** Picks the next leader: another reachable voter, by priority and then by applied slots. */

@@ -94,7 +94,7 @@ export async function readLease(call: Call<ReadLeaseOptions>): Promise<void> {
   if (report === undefined) return;
   const { out } = call.session;
   out.line(effect);
-  for (const warning of report.warnings) out.note(`Warning: ${warning}`);
+  out.warnings(report.warnings);
   if (state === 'on')
     out.note(
       'Reads use it with --consistency lease, or if the setting defaultConsistency is lease.',
@@ -111,7 +111,7 @@ export async function priority(call: Call<ChangeOptions>): Promise<void> {
   );
   if (report === undefined) return;
   call.session.out.line(effect);
-  for (const warning of report.warnings) call.session.out.note(`Warning: ${warning}`);
+  call.session.out.warnings(report.warnings);
 }
 
 async function execute(
@@ -123,8 +123,9 @@ async function execute(
   const report = await change(call, { undone: 'not changed', check: ['members'] }, send);
   if (report === undefined) return;
   out.line(`${done}; voters: ${report.after.voters.join(', ')}`);
-  for (const warning of report.warnings) out.note(`Warning: ${warning}`);
-  if (call.session.context !== undefined) out.note('To update your context:  synod context sync');
+  out.warnings(report.warnings);
+  if (call.session.context !== undefined)
+    out.note(`To update your context:  ${out.command('context', 'sync')}`);
 }
 
 function replica(text: string | undefined): number {

@@ -26,7 +26,7 @@ export async function set(call: Call<ChangeOptions>): Promise<void> {
   );
   if (report === undefined) return;
   call.session.out.line(sentenceOf(report.after.quorums));
-  for (const warning of report.warnings) call.session.out.note(`Warning: ${warning}`);
+  call.session.out.warnings(report.warnings);
 }
 
 function sentenceOf({ phase1, phase2 }: Quorums): string {

@@ -44,9 +44,11 @@ export async function setQuota(command: Call<LimitOptions>): Promise<void> {
   // The quota is set, so a failure to read its usage must not fail the command.
   const quota = await quotaOn(session, prefix).catch(() => undefined);
   if (session.isJson) session.out.json(changed);
-  else if (quota === undefined) session.out.line('the quota is set; "synod quota" shows its usage');
+  else if (quota === undefined)
+    session.out.line(`the quota is set; "${session.out.command('quota')}" shows its usage`);
   else showQuotas(session, [quota]);
-  if (quota?.maxKeys === null && quota.maxBytes === null) session.out.note(ONLY_MEASURES);
+  if (quota?.maxKeys === null && quota.maxBytes === null)
+    session.out.note(session.out.advice(ONLY_MEASURES));
   if (quota !== undefined && isExceeded(quota))
     session.out.note('Warning: the usage is above the quota, so writes that add to it fail.');
   if (command.args[0]?.includes('*') === true) session.out.note(NO_WILDCARD);

@@ -49,17 +49,19 @@ export async function status({ session }: Call<object>): Promise<void> {
       out.note(`The memory for keys of replica ${member.id} is full.`);
     if (!member.reachable && (member.readLeaseMs ?? 0) > 0) {
       out.note(
-        `While replica ${member.id} is down, its read lease slows every failover:  synod members read-lease ${member.id} off`,
+        `While replica ${member.id} is down, its read lease slows every failover:  ${out.command('members', 'read-lease', `${member.id}`, 'off')}`,
       );
     }
     const catchUp = catchUpOf(member, view.members, reports);
     if (catchUp !== undefined && !hasHungDisk(unready, member.id))
       out.note(catchUpSentence(member.id, catchUp));
     else if (unready.has(member.id))
-      out.note(`Replica ${member.id} is not ready: ${unready.get(member.id)?.reasons.join('; ')}.`);
+      out.note(
+        `Replica ${member.id} is not ready: ${out.advice(unready.get(member.id)?.reasons.join('; ') ?? '')}.`,
+      );
   }
-  for (const warning of warnings) out.note(`Warning: ${warning}`);
-  if (warnings.length > 0) out.note('For all checks, run:  synod health');
+  out.warnings(warnings);
+  if (warnings.length > 0) out.note(`For all checks, run:  ${out.command('health')}`);
 }
 
 /** Also asks members that seem down: to its old cluster, a restored replica does not answer. */

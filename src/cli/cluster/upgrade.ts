@@ -23,11 +23,13 @@ export async function upgrade({ session }: Call<object>): Promise<void> {
   ]);
   // A replica that waits for the others to be upgraded does not tell them its new version.
   for (const { id } of members.filter(({ reachable }) => !reachable))
-    session.out.note(`Replica ${id} is silent, and may run another version now: see synod health.`);
+    session.out.note(
+      `Replica ${id} is silent, and may run another version now: see "${session.out.command('health')}".`,
+    );
   if (members.length === 0) session.out.note(votersSentence(countVoters(view), view));
-  for (const warning of warnings) session.out.note(`Warning: ${warning}`);
+  session.out.warnings(warnings);
   const obstacle = upgradeObstacle([view]);
-  if (obstacle !== undefined) session.out.note([`Warning: ${obstacle}`, ...BOTH_WAYS].join('\n  '));
+  if (obstacle !== undefined) session.out.warnings([[obstacle, ...BOTH_WAYS].join('\n  ')]);
 }
 
 /** Asks every endpoint, because a replica that is behind may still be at an old level. */
@@ -60,5 +62,5 @@ export async function finish(
   const report = await change(call, write, ({ cluster }, more) => cluster.finishUpgrade(more));
   if (report === undefined) return;
   session.out.line(`the cluster is at level ${report.level}`);
-  for (const warning of report.warnings) session.out.note(`Warning: ${warning}`);
+  session.out.warnings(report.warnings);
 }

@@ -56,10 +56,10 @@ export async function apply(call: Call<ApplyOptions>): Promise<void> {
     throw new CommandError(
       error.status,
       `incomplete: ${revisions.length} of ${batches.length} batches were written; the next: ${error.message}`,
-      [...error.hints, `run it again to continue, or undo them:  ${undoOf(revisions)}`],
+      [...error.hints, `run it again to continue, or undo them:  ${undoOf(session, revisions)}`],
     );
   }
-  const [revision, undo] = [revisions.at(-1), undoOf(revisions) || undefined];
+  const [revision, undo] = [revisions.at(-1), undoOf(session, revisions) || undefined];
   const shown = (['added', 'changed', 'removed', 'unchanged'] as const).map((name) =>
     amount(counts[name], name),
   );
@@ -82,18 +82,20 @@ function show({ isJson, out }: Session, changes: readonly Change[]): void {
   }
   for (const [action, count] of Object.entries(seen)) {
     if (count > most)
-      out.note(`... and ${amount(count - most, 'more')} to ${action}; "synod diff" lists them all`);
+      out.note(
+        `... and ${amount(count - most, 'more')} to ${action}; "${out.command('diff')}" lists them all`,
+      );
   }
 }
 
 /** A range would also reverse what others have written between two batches. */
-function undoOf(revisions: readonly number[]): string {
+function undoOf({ out }: Session, revisions: readonly number[]): string {
   const [first = 0, last = 0] = [revisions[0], revisions.at(-1)];
   if (revisions.length > 1 && last - first === revisions.length - 1)
-    return `synod undo ${first}..${last}`;
+    return out.command('undo', `${first}..${last}`);
   return revisions
     .toReversed()
-    .map((one) => `synod undo ${one}`)
+    .map((one) => out.command('undo', `${one}`))
     .join(' && ');
 }
 

@@ -43,7 +43,7 @@ export async function lock({
     out.line(session.isJson ? JSON.stringify(heldJson(held)) : fenceOf(held));
     out.note('Locked until you press Ctrl-C. Writes can be tied to it with --fence.');
     if (/^(list|ls)$/.test(name))
-      out.note(`This is the lock "${name}". To list locks:  synod locks`);
+      out.note(`This is the lock "${name}". To list locks:  ${out.command('locks')}`);
     await ended;
   } else {
     const toRun = { words: program, environment, lock: held, graceMs: terms.graceMs };

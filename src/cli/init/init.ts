@@ -9,6 +9,7 @@ import type { Config } from '../../config/settings-schema.ts';
 import { messageOf } from '../../runtime/errors.ts';
 import { SYNOD } from '../../dev/called-as.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
+import { printedCommand } from '../../client/printed-commands.ts';
 import { noteVariables } from '../cluster/context.ts';
 import { checkContextName, readContexts, withContext, writeContexts } from '../contexts.ts';
 import { refuseBeside } from '../option-pairs.ts';
@@ -156,8 +157,13 @@ async function askCluster(
   const machines = [...configs]
     .flatMap(([, { members, replicaId }]) => members.filter(({ id }) => id === replicaId))
     .toSorted((a, b) => b.id - a.id);
+  const cluster = {
+    '--endpoints': machines.map(({ clientUrl }) => clientUrl).join(','),
+    '--token-file': folder.operatorFile('admin-token'),
+    '--cacert': folder.operatorFile('ca.crt'),
+  };
   let failure: unknown = new CommandError(EXIT.notDone, 'no replica is ready', [
-    'see why:  synod health',
+    `see why:  ${printedCommand(['health'], cluster)}`,
   ]);
   for (const { clientUrl } of machines) {
     const client = connect(clientUrl, { timeoutMs: ASK_MS, ...folder.credentials() });

@@ -2,7 +2,6 @@
 import { type Range, SynodError } from '../../client/client.ts';
 import { isObject, listIn, numberIn, objectOf } from '../../client/json.ts';
 import { keyField } from '../../client/names.ts';
-import { shellCommand } from '../../client/shell-words.ts';
 import { keyHints, noteWildcard } from './meant-prefix.ts';
 import type { Call } from '../command-tree.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
@@ -71,7 +70,7 @@ function deletionOf(keys: readonly object[]): string {
 /** Deletes several keys atomically, in one revision. */
 async function deleteSeveral({ args, options, session }: Call<DeleteOptions>): Promise<void> {
   if (options.ifRevision !== undefined || options.ifAbsent === true) {
-    throw new UsageError('a condition needs a single key; for several keys, use synod txn');
+    throw new UsageError('a condition needs a single key', 'for several keys:  synod txn');
   }
   const keys = [...new Set(args)].map((key) => keyArgument(key, options));
   await session.confirm(`Delete ${keys.length} keys?`, options);
@@ -93,19 +92,8 @@ function isDeletion(result: unknown): boolean {
   return isObject(result) && result['deleted'] === 1;
 }
 
-/** Suggests a `synod undo` command, with connection options since revisions are per cluster. */
-function noteUndo({ context, endpoints, options, out }: Session, words: readonly string[]): void {
-  const { cacert, cert, key, tokenFile } = options;
-  const isNamed = options.endpoints !== undefined || (!context && process.env['SYNOD_ENDPOINTS']);
-  const cluster = flagsOf({
-    context: context?.name ?? options.context,
-    endpoints: isNamed ? endpoints : undefined,
-    tokenFile,
-    cacert,
-    cert,
-    key,
-  });
-  out.note(`To undo this:  ${shellCommand(['synod', 'undo', ...words, ...cluster])}`);
+function noteUndo({ out }: Session, words: readonly string[]): void {
+  out.note(`To undo this:  ${out.command('undo', ...words)}`);
 }
 
 function flagsOf(options: object): readonly string[] {

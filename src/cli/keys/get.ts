@@ -13,7 +13,6 @@ import { CommandError, EXIT } from '../../process/exit-status.ts';
 import { refuseBeside } from '../option-pairs.ts';
 import type { Output } from '../output.ts';
 import type { Session } from '../session.ts';
-import { shellCommand } from '../../client/shell-words.ts';
 import { type KeyOptions, keyArgument, keyWords, shownKey } from './key-argument.ts';
 import { explained } from './explained-refusal.ts';
 
@@ -79,7 +78,7 @@ async function printKey(
       EXIT.failed,
       `the value is not text, and would confuse the terminal (${value.length} bytes)`,
       [
-        `write it to a file:  ${shellCommand(['synod', ...(saved ? process.argv.slice(2) : ['get', ...keyWords(key, options)])])} > FILE`,
+        `write it to a file:  ${out.command(...(saved ? process.argv.slice(2) : ['get', ...keyWords(key, options)]))} > FILE`,
       ],
     );
   }

@@ -32,7 +32,7 @@ export interface ImportedKey {
 /** How to import etcd keys that have a lease: skip them, keep them, or set this TTL in ms. */
 export type Leased = 'skip' | 'keep' | number;
 
-const ALL_KEYS = 'get all of them:  synod export PREFIX';
+const ALL_KEYS = 'get all of them with synod export PREFIX, at the cluster that has them';
 
 /** A single-use reader for one export file. */
 export class ImportFile {

@@ -24,8 +24,7 @@ export const FAILED_EXPORT = 'synod export failed here, so this file is incomple
 
 const NEWLINE = 10;
 const OPENS = /^\s*[[{]\s*$/;
-const FORMS =
-  'import reads what "synod export", "consul kv export" and "etcdctl get -w json" write';
+const FORMS = 'import reads the exports of Synod, "consul kv export" and "etcdctl get -w json"';
 
 /** Streams newline-delimited JSON line by line. Any other layout is parsed as a whole. */
 export async function* jsonIn(source: Chunks): AsyncGenerator<Located, void, undefined> {
@@ -38,7 +37,7 @@ export async function* jsonIn(source: Chunks): AsyncGenerator<Located, void, und
       const text = textOf(bytes, number);
       if (text === FAILED_EXPORT) {
         const problem = `line ${number}: the export that wrote this file failed, so keys are missing`;
-        throw new CommandError(EXIT.failed, problem, ['run "synod export" again']);
+        throw new CommandError(EXIT.failed, problem, ['export the keys again']);
       }
       if (whole === undefined && text.trim() === '') continue;
       if (whole === undefined && (OPENS.test(text) || (isFirst && parsed(text) === undefined))) {

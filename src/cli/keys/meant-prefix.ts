@@ -1,5 +1,4 @@
 /** Suggests a prefix to a user who wrote a wildcard, or named a folder where a key is expected. */
-import { shellCommand } from '../../client/shell-words.ts';
 import { flagOf } from '../option-pairs.ts';
 import type { Session } from '../session.ts';
 
@@ -24,9 +23,9 @@ export function keyHints(typed: Typed, command: Command, key: string): readonly 
   const why = isPattern ? '* is not a wildcard' : 'this names a single key';
   // Never propose to delete every key, or more than the pattern would match.
   if (command === 'del' && !/^[^*]+\**$/.test(key)) return [why];
-  const words = ['synod', command, ...wordsOf(typed, command, prefix)];
+  const meant = typed.session.out.command(command, ...wordsOf(typed, command, prefix));
   const which = prefix === '' ? 'all keys' : `all keys that begin with "${prefix}"`;
-  return [`${why}; for ${which}, try:  ${shellCommand(words)}`];
+  return [`${why}; for ${which}, try:  ${meant}`];
 }
 
 /** Prints the hint for a prefix that matched nothing. That is no error: keys may contain `*`. */
@@ -39,11 +38,11 @@ export function noteWildcard(typed: Typed, command: Command, prefix = ''): void 
 export function noteStraySpace({ out }: Session, prefix: string, remedy: string): void {
   if (prefix === prefix.trim()) return;
   out.note(
-    `Warning: the prefix "${prefix}" begins or ends with a space, so it covers only names that have it too. If you did not mean that, ${remedy}.`,
+    `Warning: the prefix "${prefix}" begins or ends with a space, so it covers only names that have it too. If you did not mean that, ${out.advice(remedy)}.`,
   );
 }
 
-/** Keeps the user's options, so that the suggestion reaches the same cluster. */
+/** Keeps the user's options. */
 function wordsOf({ program = [], session }: Typed, command: Command, prefix: string): string[] {
   const options = Object.entries(session.options)
     .filter(([name]) => !DROPPED.has(name))

@@ -7,9 +7,9 @@ import { download } from '../app/download.ts';
 import { texts } from '../app/language.ts';
 import { Outcome } from '../app/outcome.tsx';
 import { useAction } from '../kit/action.ts';
+import { cliCommand } from '../kit/cli-commands.ts';
 import { Command } from '../kit/command.tsx';
 import { client } from '../kit/connection.ts';
-import { shellWord } from '../../client/shell-words.ts';
 import { UiError } from '../kit/explain.ts';
 import { Failure } from '../kit/failure.tsx';
 import { Screen, WRITE_CLUSTER } from '../kit/screen.tsx';
@@ -67,12 +67,12 @@ export function Backup(): JSX.Element {
         request={MAINTENANCE.snapshot()}
       />
       <p>{text.archive}</p>
-      <Command text="synod backup --follow s3://backups/prod" />
+      <Command text={cliCommand('backup', '--follow', 's3://backups/prod')} />
       <h2>{text.restore}</h2>
       <p>{text.secured}</p>
-      <Command text={`synod init --restore ${shellWord(file.value)}`} />
+      <Command text={cliCommand('init', '--restore', file.value)} />
       <p>{text.how}</p>
-      <Command text={`synod restore --file ${shellWord(file.value)} --config new-1.json`} />
+      <Command text={cliCommand('restore', '--file', file.value, '--config', 'new-1.json')} />
       <p>{text.others}</p>
     </Screen>
   );

@@ -11,9 +11,9 @@ import { texts } from '../app/language.ts';
 import { Outcome } from '../app/outcome.tsx';
 import { useAction } from '../kit/action.ts';
 import { ChangeForm } from '../kit/change-form.tsx';
+import { cliCommand } from '../kit/cli-commands.ts';
 import { Command } from '../kit/command.tsx';
 import { client, send } from '../kit/connection.ts';
-import { shellWord } from '../../client/shell-words.ts';
 import { NoteField, noteOf } from '../kit/note-field.tsx';
 import { useReading } from '../kit/reading.ts';
 import { ReadingState } from '../kit/reading-state.tsx';
@@ -96,7 +96,7 @@ export function FolderDelete({ onClose, prefix }: FolderDeleteProps): JSX.Elemen
 
   const { failure } = action;
   const why = noteOf(note.value);
-  const noteFlag = why === undefined ? '' : ` --note ${shellWord(why)}`;
+  const noteWords = why === undefined ? [] : ['--note', why];
   const isForCli = failure instanceof SynodError && FOR_THE_CLI.has(failure.code);
   return (
     <Dialog title={text.title(keyText(prefix))} onClose={onClose}>
@@ -141,7 +141,7 @@ export function FolderDelete({ onClose, prefix }: FolderDeleteProps): JSX.Elemen
           {isForCli && typeof prefix === 'string' && (
             <figure class="request">
               <figcaption>{text.cli}</figcaption>
-              <Command text={`synod del --prefix ${shellWord(prefix)}${noteFlag}`} />
+              <Command text={cliCommand('del', '--prefix', prefix, ...noteWords)} />
             </figure>
           )}
         </ChangeForm>

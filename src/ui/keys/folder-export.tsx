@@ -10,7 +10,7 @@ import { download } from '../app/download.ts';
 import { texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
 import { client } from '../kit/connection.ts';
-import { shellWord } from '../../client/shell-words.ts';
+import { cliCommand } from '../kit/cli-commands.ts';
 import { UiError } from '../kit/explain.ts';
 import { Failure } from '../kit/failure.tsx';
 import { sizeText } from '../../runtime/size-text.ts';
@@ -101,7 +101,7 @@ export function FolderExport({ onStop, prefix }: FolderExportProps): JSX.Element
   if (now.type === 'done') {
     return (
       <Notice tone="good">
-        {text.done(keysText(now.keys), now.revision)} <code>synod import {shellWord(file)}</code>
+        {text.done(keysText(now.keys), now.revision)} <code>{cliCommand('import', file)}</code>
       </Notice>
     );
   }

@@ -1,10 +1,10 @@
 /** Shows what an undo would do, and what it has done. */
 import type { JSX } from 'preact';
 import { isSkip } from '../../client/undo.ts';
-import { shellWord } from '../../client/shell-words.ts';
 import { texts } from '../app/language.ts';
 import { Notice } from '../app/notice.tsx';
 import { Outcome } from '../app/outcome.tsx';
+import { cliCommand } from '../kit/cli-commands.ts';
 import { Command } from '../kit/command.tsx';
 import { Failure } from '../kit/failure.tsx';
 import { keysText } from './folder-counts.ts';
@@ -133,7 +133,7 @@ function Lines({
 }: LinesProps): JSX.Element | null {
   const text = TEXT.value;
   if (total === 0) return null;
-  const prefix = isNarrowed && typeof folder === 'string' ? ` --prefix ${shellWord(folder)}` : '';
+  const prefix = isNarrowed && typeof folder === 'string' ? ['--prefix', folder] : [];
   return (
     <>
       <ul class="keys-plan">
@@ -156,7 +156,7 @@ function Lines({
           <figcaption class="fine dim">
             {text.more(keysText(total - lines.length))} {text.all}
           </figcaption>
-          <Command text={`synod undo ${revision}${prefix} --dry-run`} />
+          <Command text={cliCommand('undo', `${revision}`, ...prefix, '--dry-run')} />
         </figure>
       )}
     </>

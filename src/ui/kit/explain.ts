@@ -3,6 +3,7 @@ import { SynodError } from '../../client/errors.ts';
 import { filled, type Notice, type NoticeCode } from '../../notices/notice.ts';
 import { language } from '../app/language.ts';
 import { refusalText } from '../quotas/quota-name.ts';
+import { withCliCommands } from './cli-commands.ts';
 import { inChinese } from './notice-text.ts';
 import { type Advice, ADVICE, IN_CHINESE } from './problem-texts.ts';
 
@@ -30,13 +31,14 @@ export function explain(error: unknown): Explanation {
   if (error.code === 'quota_exceeded')
     return { what: refusalText(error), advice, detail: undefined };
   const translated = isChinese ? IN_CHINESE.get(error.code) : undefined;
-  if (translated === undefined) return { what: sentence(error.detail), advice, detail: undefined };
+  if (translated === undefined)
+    return { what: sentence(withCliCommands(error.detail)), advice, detail: undefined };
   // The text for 401 already says why.
   const why =
     (error.status === 409 || error.status === 403) && error.reasonCode
       ? noticeSentence(error.reasonCode)
       : '';
-  return { what: translated + why, advice, detail: error.detail };
+  return { what: translated + why, advice, detail: withCliCommands(error.detail) };
 }
 
 function adviceFor(error: unknown): Advice | undefined {
@@ -81,6 +83,10 @@ const OWN_ENGLISH: ReadonlyMap<string, string> = new Map<NoticeCode, string>([
 ]);
 
 export function noticeSentence(told: Notice): string {
+  return withCliCommands(inOwnWords(told));
+}
+
+function inOwnWords(told: Notice): string {
   if (language.value === 'zh-CN') return `${inChinese(told)}。`;
   const own = OWN_ENGLISH.get(told.code);
   return own === undefined ? sentence(told.text) : filled(own, (name) => String(told.values[name]));

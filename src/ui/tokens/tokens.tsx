@@ -7,6 +7,7 @@ import { Notice } from '../app/notice.tsx';
 import { Outcome } from '../app/outcome.tsx';
 import { useUnsavedWork } from '../app/unsaved-work.ts';
 import { may } from '../kit/access.ts';
+import { cliCommand } from '../kit/cli-commands.ts';
 import { Command } from '../kit/command.tsx';
 import { client } from '../kit/connection.ts';
 import { CursorPages, FIRST_PAGE } from '../kit/cursor-pages.tsx';
@@ -141,7 +142,7 @@ function TokenList(): JSX.Element {
       {enabled === false && (
         <Notice tone="warn" title={text.off}>
           <p>{text.turnOn}</p>
-          <Command text="synod access on --token-file admin.token" />
+          <Command text={cliCommand('access', 'on', '--token-file', 'admin.token')} />
         </Notice>
       )}
       {enabled === false && tokens.length > 0 && <p>{text.kept}</p>}

@@ -116,6 +116,6 @@ test('access add and change warn of a space at an end, and a terminal shows it',
 test('access add names the command that renews a token whose name is taken', async () => {
   const { user } = await setUp();
   const said = await run(user, access.addToken, 'web', { read: ['keys'] });
-  expect(said).toContain('"synod access renew NAME"');
+  expect(said).toContain('"synod access renew NAME --endpoints=');
   expect(said).not.toContain('POST');
 });

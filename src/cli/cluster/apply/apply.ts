@@ -34,5 +34,6 @@ export async function apply({ args, options, session }: Call<ApplyOptions>): Pro
     return out.note('Nothing was changed.');
   }
   out.line('the members are as declared now');
-  if (session.context !== undefined) out.note('To update your context:  synod context sync');
+  if (session.context !== undefined)
+    out.note(`To update your context:  ${out.command('context', 'sync')}`);
 }
