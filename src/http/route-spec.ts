@@ -130,6 +130,8 @@ export interface RouteSpec {
   readonly isServedUnderOverload?: true;
   /** Whether the route's requests are counted in the statistics of `GET /v1/traffic`. */
   readonly isTraffic?: true;
+  /** Marks a read whose response the client writes back. */
+  readonly plansWrites?: true;
   readonly pathParameter?: PathParameter;
   readonly query: Parameters;
   /** The request headers that the route supports. */
@@ -150,6 +152,11 @@ export interface Route {
   /** The path in OpenAPI syntax, such as `/v1/kv/{key}`. */
   readonly path: string;
   readonly spec: RouteSpec;
+}
+
+/** Whether no write depends on the request's parameters. */
+export function onlyReads({ method, spec }: Route): boolean {
+  return (method === 'GET' || method === 'HEAD') && spec.plansWrites !== true;
 }
 
 type Codes = readonly ProblemCode[];

@@ -1,4 +1,4 @@
-/** A plus sign is itself in a path, but a space in a query. */
+/** A plus sign is itself in a path, but a space in a query. A write does not rely on that. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type HttpFixture, startHttp } from './http-fixture.ts';
 
@@ -20,8 +20,6 @@ test.each([
   'GET kv?prefix=tz/UTC+8',
   'GET kv?prefix=tz/UTC+8&count',
   'GET kv?start=tz/UTC+8&end=tz/UTC+9',
-  'DELETE kv?prefix=tz/UTC+8',
-  'DELETE kv?prefix=tz/UTC+8&prev',
 ])('%s finds nothing, and says why', async (request) => {
   expect(await (await send(request)).json()).toMatchObject({ hint: HINT });
 });
@@ -52,4 +50,32 @@ test('a watch begins with the hint as a comment', async () => {
   const first = new TextDecoder().decode((await reader?.read())?.value);
   await reader?.cancel();
   expect(first).toMatch(/^: .*`key`.*%2B\n\n/);
+});
+
+test.each([
+  ['DELETE kv?start=tz/UTC+9', 'start'],
+  ['DELETE kv?start=a&end=tz/UTC+9&prev', 'end'],
+  ['DELETE kv?prefix=a+b', 'prefix'],
+  ['GET undo?from=1&to=2&start=tz/UTC+9', 'start'],
+  ['PUT quotas?prefix=a+b', 'prefix'],
+  ['DELETE quotas?prefix=a+b', 'prefix'],
+  ['DELETE backup/destinations?name=a+b', 'name'],
+])('%s is refused', async (request, parameter) => {
+  expect(await (await send(request)).json()).toMatchObject({
+    code: 'invalid_parameter',
+    parameter,
+    detail: expect.stringMatching(/%2B.*%20/),
+  });
+  expect(await (await send('GET kv?count')).json()).toEqual({ revision: 2, count: 2 });
+});
+
+test('a delete takes both in percent-encoding, and a plus as a space in its note', async () => {
+  const response = await send('DELETE kv?start=x%20y&end=x%2By&note=a+b');
+  expect(await response.json()).toEqual({ revision: 2, deleted: 0 });
+});
+
+test('a corrected write keeps the plus sign of its key', async () => {
+  expect(await (await send('DELETE kv?key=a+b')).json()).toMatchObject({
+    detail: expect.stringContaining("/v1/kv/a+b'"),
+  });
 });

@@ -3,7 +3,6 @@ import type { TransactionDone } from '../../kv/answer.ts';
 import type { DeleteRange } from '../../kv/operation.ts';
 import type { Transaction } from '../../kv/transactions/transaction.ts';
 import type { HttpExchange } from '../exchange.ts';
-import { jsonPlusHint } from '../mistakes/plus-hint.ts';
 import { expectNoBody } from '../request/body.ts';
 import { redirectsToLeader } from '../request/prefer-header.ts';
 import { invalid, parseQuery, PREV, WRITE_PARAMETERS } from '../request/query.ts';
@@ -32,7 +31,8 @@ export const DELETE_RANGE = {
   summary: 'Delete a range',
   description:
     'Deletes all keys that have the `prefix` and lie between `start` and `end`, in one revision. ' +
-    'At least one of the three is required. If there are no such keys, the revision stays the same.',
+    'At least one of the three is required. If there are no such keys, the revision stays the same. ' +
+    'Write a space in them as `%20` and a plus sign as `%2B`: a bare `+` is refused.',
   access: 'writeKeys',
   isTraffic: true,
   query: {
@@ -76,8 +76,7 @@ export function serveDeleteRange(exchange: HttpExchange): void {
     if (answer.type === 'transaction') return respondWithDeletedKeys(exchange, answer);
     if (answer.type !== 'deleted') throw new Error(`unexpected answer: ${answer.type}`);
     const { deleted, revision } = answer;
-    const hint = jsonPlusHint(exchange, deleted);
-    exchange.respondJson(200, revision, `{"deleted":${deleted},"revision":${revision}${hint}}`);
+    exchange.respondJson(200, revision, `{"deleted":${deleted},"revision":${revision}}`);
   });
 }
 
@@ -116,7 +115,6 @@ function respondWithDeletedKeys(
   respondInPieces(exchange, revision, [
     `{"deleted":${deleted},"revision":${revision}`,
     before,
-    jsonPlusHint(exchange, deleted),
     '}',
   ]);
 }

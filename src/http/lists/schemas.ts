@@ -24,8 +24,7 @@ const hint = z
 export const deleteRangeResponseSchema = z
   .union([
     deleteDoneSchema,
-    z.object({ deleted: z.int().min(0), revision, prev: deletedItems, hint, ...TRACE_FIELD }),
-    z.object({ deleted: z.int().min(0), revision, hint: hint.nonoptional(), ...TRACE_FIELD }),
+    z.object({ deleted: z.int().min(0), revision, prev: deletedItems, ...TRACE_FIELD }),
     cutSchema,
   ])
   .describe('The response to the deletion of a range. If it has `prev`, that is a list.')

@@ -86,7 +86,7 @@ const keyInQuery: Correction = (draft) => {
   const key = draft.query.get('key');
   if (draft.path !== LIST || !key) return undefined;
   draft.query.delete('key');
-  draft.path = KEY + key.replaceAll('+', '%20').replaceAll('?', '%3F');
+  draft.path = KEY + key.replaceAll('?', '%3F');
   return 'the key goes in the path';
 };
 

@@ -2,17 +2,18 @@
 import type { Steps } from '../../api/admission/turns.ts';
 import { unreachable } from '../../runtime/assert.ts';
 import { isPublic } from '../access/route-rule.ts';
-import type {
-  Content,
-  Example,
-  Method,
-  Parameter,
-  RequestBody,
-  ResponseSpec,
-  Route,
-  RouteRule,
-  RouteSpec,
-  Tag,
+import {
+  type Content,
+  type Example,
+  type Method,
+  onlyReads,
+  type Parameter,
+  type RequestBody,
+  type ResponseSpec,
+  type Route,
+  type RouteRule,
+  type RouteSpec,
+  type Tag,
 } from '../route-spec.ts';
 import type { HttpLimits } from '../limits.ts';
 import { kindOf, PROBLEM_TYPE, type ProblemCode } from '../problem.ts';
@@ -313,7 +314,7 @@ function responsesOf(route: Route): Responses {
   };
   const shared = isPublic(spec.access) ? PUBLIC_HEADERS : DEFAULT_HEADERS;
   const hasKeys = Object.values(spec.query).some(({ type }) => type === 'bytes');
-  const hint: readonly ResponseHeader[] = hasKeys ? ['Synod-Hint'] : [];
+  const hint: readonly ResponseHeader[] = hasKeys && onlyReads(route) ? ['Synod-Hint'] : [];
   const responses: Record<string, ResponseJson> = {};
   for (const [status, response] of Object.entries(specs)) {
     const optional = [...more, ...hint, ...(response.optionalHeaders ?? [])];

@@ -9,7 +9,7 @@ import { NOTE } from './note.ts';
 import { DURATION_RULE, parseDuration, parseInteger, parseWhole } from './numbers-and-durations.ts';
 import { quoteName, quoteBytes } from './quoting.ts';
 import type { HttpExchange } from '../exchange.ts';
-import type { Parameter, Parameters } from '../route-spec.ts';
+import { onlyReads, type Parameter, type Parameters, type Route } from '../route-spec.ts';
 
 export const MAX_WHOLE = Number.MAX_SAFE_INTEGER;
 
@@ -176,7 +176,7 @@ export class Query<Name extends string = string> {
 const NO_VALUES: ReadonlyMap<string, string> = new Map();
 
 export function parseQuery<Table extends Parameters>(
-  { context: { limits }, target: { query: raw } }: HttpExchange,
+  { context: { limits }, route, target: { query: raw } }: HttpExchange,
   table: Table,
 ): Query<keyof Table & string> {
   if (raw === undefined || raw === '') return new Query(NO_VALUES, table, limits);
@@ -206,9 +206,16 @@ export function parseQuery<Table extends Parameters>(
     if (value === '' && equals !== -1 && parameter?.type === 'flag' && parameter.confirms) {
       throw invalid(name, `is empty: to confirm, write ${name}=true, or ${name} without "="`);
     }
+    if (pair.includes('+') && namesWhatChanges(route, parameter))
+      throw invalid(name, 'has a +, which may mean a plus sign or a space: write %2B or %20');
     values.set(name, value);
   }
   return new Query(values, table, limits);
+}
+
+/** Forms write a space as `+`, and people mean a plus sign. No change may depend on which it is. */
+function namesWhatChanges(route: Route, parameter: Parameter | undefined): boolean {
+  return !onlyReads(route) && parameter?.type === 'bytes' && parameter !== NOTE;
 }
 
 export function invalid(name: string, rule: string): Problem {

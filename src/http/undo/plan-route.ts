@@ -48,6 +48,7 @@ export const UNDO_PLAN = {
     'refused if the revisions also changed keys outside the rights of the token, unless the range ' +
     'is narrowed to those rights. If there are quotas, the writes that free space come first.',
   access: 'readKeys',
+  plansWrites: true,
   query: {
     from: { ...REVISION, description: 'The first revision to undo. Required.' },
     to: { ...REVISION, description: 'The last revision to undo; by default, `from`.' },

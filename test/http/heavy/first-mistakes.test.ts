@@ -32,7 +32,7 @@ const CREATED = '"created":true';
 test.each([
   ['-d x /v1/kv/new', 'invalid_parameter', CREATED],
   ['-d x /v1/kv/new?ttl=30', 'unknown_parameter', CREATED],
-  ['-d x /v1/kv?key=a+b', 'method_not_allowed', '"key":"a b"'],
+  ['-d x /v1/kv?key=a+b', 'method_not_allowed', '"key":"a+b"'],
   ['-d x --path-as-is /v1/kv/up/../b', 'invalid_parameter', '"key":"up/../b"'],
   ["-d x -H 'If-None-Match: *' /v1/kv/app/a", 'invalid_parameter', 'condition_failed'],
   ['-X GET -d x /v1/kv/new', 'invalid_body', CREATED],
