@@ -137,10 +137,7 @@ export function addKeyCommands(program: StrictCommand): void {
         '"true" for the last. To keep a file up to date, use "synod render".',
       examples: [
         ['watch --prefix config/', ''],
-        [
-          `watch --prefix app/ --stdin -- sh -c '! $SYNOD_LAST || ./notify'`,
-          'once for each revision',
-        ],
+        [`watch --prefix app/ -- sh -c '! $SYNOD_LAST || ./notify'`, 'once for each revision'],
         ['watch greeting --since 42', 'everything after revision 42, then what follows'],
       ],
     },
@@ -154,7 +151,7 @@ export function addKeyCommands(program: StrictCommand): void {
     .option('--since <revision>', 'begin after this revision, instead of now')
     .option('--initial', 'report the existing keys first')
     .option('--count <N>', 'end after this many changes')
-    .option('--stdin', 'set no SYNOD_VALUE, so that values may be large or binary');
+    .option('--stdin', 'never set SYNOD_VALUE');
   runs(
     withKey64(withEnds(watch, { mayBeEmpty: true })),
     async () => (await import('./keys/watch.ts')).watch,

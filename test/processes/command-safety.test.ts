@@ -290,14 +290,12 @@ test.each([
 ])('watch runs no command without SYNOD_VALUE for a value that %s', async (why, value) => {
   const { run, store } = await setUp();
   await store.put('a', value);
-  expect(await run('watch a --initial --count 1 -- echo ran')).toEqual({
+  expect(await run('watch a --initial --count 1 -- sh -c', 'echo "ran $SYNOD_VALUE"')).toEqual({
     status: 1,
     stdout: '',
     stderr: expect.stringMatching(`${why}.*\n.*--stdin`),
   });
-  expect(Number((await run('watch a --initial --count 1 --stdin -- wc -c')).stdout)).toBe(
-    value.length,
-  );
+  expect(Number((await run('watch a --initial --count 1 -- wc -c')).stdout)).toBe(value.length);
 });
 
 test('the longest value of SYNOD_VALUE arrives whole', async () => {

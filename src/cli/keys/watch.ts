@@ -13,6 +13,7 @@ import { refuseBeside } from '../option-pairs.ts';
 import type { Output } from '../output.ts';
 import { shownValue } from './get.ts';
 import { type KeyOptions, keyArgument, shownKey } from './key-argument.ts';
+import { usesVariable, whyUnfit } from './value-variable.ts';
 import { failureOf } from '../session.ts';
 import { HistoryGone } from '../../client/errors.ts';
 
@@ -38,8 +39,6 @@ interface Change {
   readonly isLast: boolean;
 }
 
-/** Maximum size of `SYNOD_VALUE`: Linux limits an environment variable to 128 KiB, with its name. */
-const MAX_VALUE_BYTES = 131_000;
 const GRACE_MS = 5_000;
 /** Text without this character came from UTF-8, so its bytes need no check. */
 const REPLACEMENT = '\uFFFD';
@@ -157,7 +156,7 @@ function keyText(json: JsonObject): string {
 function runForEach(call: Call<WatchOptions>, changes: AsyncIterable<Change>): Promise<number> {
   return withPrograms(call.session.out, async (run) => {
     for await (const change of changes) {
-      const { endedBy, status } = await run(programFor(call, change));
+      const { endedBy, status } = await run(await programFor(call, change));
       if (endedBy !== undefined) return statusOf(endedBy);
       if (status === EXIT.done) continue;
       throw new CommandError(
@@ -177,22 +176,31 @@ function resumeHints({ initial }: WatchOptions, { revision }: Change): readonly 
   return [`repeat this revision:  --since ${revision - 1}`, skip];
 }
 
-function programFor({ options, program, session }: Call<WatchOptions>, change: Change): Program {
-  const { item, json, revision, type } = change;
-  const value = item?.bytes ?? new Uint8Array();
-  const isText = isUtf8(value) && !value.includes(0);
+/** The text for `SYNOD_VALUE`, or `undefined` if the command runs without that variable. */
+async function variableFor(call: Call<WatchOptions>, change: Change): Promise<string | undefined> {
+  const { options, program, session } = call;
+  const { item, json } = change;
+  if (options.stdin === true) return undefined;
+  const why = item && whyUnfit(item.bytes);
+  if (why === undefined) return item?.text ?? '';
+  const problem = `the value of "${printable(shownKey(json))}" ${why}, so SYNOD_VALUE cannot hold it`;
   // A shell would read a missing variable as an empty value.
-  if (options.stdin !== true && (!isText || value.length > MAX_VALUE_BYTES)) {
-    const why = isText ? `has ${value.length} bytes` : 'is not text';
-    throw new CommandError(
-      EXIT.failed,
-      `the value of "${printable(shownKey(json))}" ${why}, so SYNOD_VALUE cannot hold it: the command was not run`,
-      ['if the command does not use that variable:  --stdin', ...resumeHints(options, change)],
-    );
+  if (await usesVariable(program, process.env['PATH'])) {
+    throw new CommandError(EXIT.failed, `${problem}: the command uses it, and was not run`, [
+      'let it read the value from standard input; to run it without the variable:  --stdin',
+      ...resumeHints(options, change),
+    ]);
   }
+  session.out.note(`synod: ${problem}: the command gets it only on standard input`);
+  return undefined;
+}
+
+async function programFor(call: Call<WatchOptions>, change: Change): Promise<Program> {
+  const { program, session } = call;
+  const { item, json, revision, type } = change;
   return {
     words: program,
-    input: value,
+    input: item?.bytes ?? new Uint8Array(),
     graceMs: GRACE_MS,
     environment: {
       ...session.environment,
@@ -200,7 +208,7 @@ function programFor({ options, program, session }: Call<WatchOptions>, change: C
       SYNOD_KEY: keyText(json),
       SYNOD_REVISION: String(revision),
       SYNOD_LAST: String(change.isLast),
-      SYNOD_VALUE: options.stdin === true ? undefined : (item?.text ?? ''),
+      SYNOD_VALUE: await variableFor(call, change),
     },
   };
 }
