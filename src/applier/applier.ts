@@ -35,8 +35,7 @@ import { KEY_BYTES, type Pausable, runToEnd } from '../kv/pausable.ts';
 import { charged } from '../kv/quotas/apply-quotas.ts';
 import { QuotaTable } from '../kv/quotas/quota-table.ts';
 import type { Quotas } from '../kv/quotas/quota.ts';
-import { mayKeepType } from '../kv/literal-types.ts';
-import { areInMemory, NO_KEYS, STEPS_AHEAD, usedByAction } from '../kv/used-values.ts';
+import { areInMemory, NO_KEYS, STEPS_AHEAD, usedByAction, usesOldType } from '../kv/used-values.ts';
 import { assert } from '../runtime/assert.ts';
 import { type Ballot, isHigher } from '../paxos/ballot.ts';
 import type { Command, Slot } from '../paxos/command.ts';
@@ -275,8 +274,11 @@ export class Applier {
       }
       if (isLong && decoded.by !== undefined) yield Infinity;
       if (rules.authors) work.authorship = authorshipOf(decoded);
-      if (!areInMemory(work, keyWithType(decoded))) yield typesAhead(commands, work.answers.length);
-      const readBytes = applyPlain(work, decoded, rules);
+      let readBytes = applyPlain(work, decoded, rules);
+      if (readBytes === undefined && !areInMemory(work, keyWithType(work, decoded))) {
+        yield typesAhead(work, commands);
+        readBytes = applyPlain(work, decoded, rules);
+      }
       if (readBytes === undefined) yield* this.#applyCommand(work, decoded, rules);
       yield readBytes ?? COMMAND_BYTES;
     }
@@ -386,16 +388,17 @@ function* changeAccess(
 }
 
 /** The key whose content type a put may have to keep. */
-function keyWithType({ operation }: ClientCommand): readonly Key[] {
-  return operation.type === 'put' && mayKeepType(operation) ? [operation.key] : NO_KEYS;
+function keyWithType(work: SlotWork, { operation }: ClientCommand): readonly Key[] {
+  return operation.type === 'put' && usesOldType(operation, work) ? [operation.key] : NO_KEYS;
 }
 
 /** One read for the puts that follow in a slot costs far less than a read for each. */
-function typesAhead(commands: readonly Uint8Array[], from: number): ValueRead {
+function typesAhead(work: SlotWork, commands: readonly Uint8Array[]): ValueRead {
+  const from = work.answers.length;
   const short = commands
     .slice(from, from + STEPS_AHEAD)
     .filter(({ length }) => length <= LONG_BYTES);
-  return { keys: short.flatMap((bytes) => keyWithType(decodeCommand(bytes))) };
+  return { keys: short.flatMap((bytes) => keyWithType(work, decodeCommand(bytes))) };
 }
 
 /**
@@ -404,9 +407,10 @@ function typesAhead(commands: readonly Uint8Array[], from: number): ValueRead {
  */
 function applyPlain(work: SlotWork, command: ClientCommand, rules: SlotRules): number | undefined {
   const operation = plainOperation(command);
-  if (operation === undefined || !areInMemory(work, usedByAction(operation))) return undefined;
+  if (operation === undefined) return undefined;
   const before = work.item(operation.key);
   if (before?.lifetime !== undefined) return undefined;
+  if (!areInMemory(work, usedByAction(operation, { item: () => before }))) return undefined;
   const { quotas, revision } = work;
   const applied = applyToKey(work, before, operation, work, rules);
   const { answer, writes } =

@@ -1,4 +1,5 @@
 /** Errors of the etcd port. Clients match on the code or the message, so both follow etcd. */
+import { booleanRefusal } from '../api/boolean-refusal.ts';
 import type { Denial } from '../api/caller.ts';
 import { quotaRefusal } from '../api/quota-refusal.ts';
 import {
@@ -216,5 +217,10 @@ export function refusalIn(answer: CommandAnswer): Failure | undefined {
   // Not `ResourceExhausted`, which clients take for a rate limit or a full cluster.
   if (answer.type === 'quotaExceeded')
     return ofServer('failedPrecondition', `quota exceeded: ${quotaRefusal(answer)}`);
+  if (answer.type === 'notABoolean')
+    return ofServer(
+      'failedPrecondition',
+      `${booleanRefusal(answer.key)}: to make the key a string, delete it first`,
+    );
   return answer.type === 'usersRefused' ? USERS_FAILURES[answer.reason] : REFUSALS[answer.type];
 }

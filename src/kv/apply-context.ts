@@ -32,6 +32,7 @@ export interface ApplyRules {
   readonly lazyQueues: boolean;
   readonly pagedLists: boolean;
   readonly keptTypes: boolean;
+  readonly checkedBooleans: boolean;
 }
 
 export interface ApplyContext extends Moment {

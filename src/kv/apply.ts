@@ -29,7 +29,7 @@ import { applyRecordBackup } from './last-backup.ts';
 import { leaseSteps } from './leases/lock-and-lease-grants.ts';
 import { isLeaseOperation } from './leases/lease-codec.ts';
 import type { EndLimits } from './leases/lease-end.ts';
-import { keptType } from './literal-types.ts';
+import { typeAfter } from './literal-types.ts';
 import {
   type AdminOperation,
   type Condition,
@@ -68,7 +68,7 @@ export function* applySteps(
   limits: EndLimits,
 ): Applying<Applied> {
   if (isOnOneKey(operation)) {
-    yield* loaded(view, usedByAction(operation));
+    yield* loaded(view, usedByAction(operation, view));
     const before = view.item(operation.key);
     const applied = applyToKey(view, before, operation, context, context.rules);
     yield valueLength(before);
@@ -140,8 +140,9 @@ function applyPut(
   const lifetime = lifetimeOf(view, operation.lifetime, context);
   if (lifetime === 'gone') return { writes: [], answer: { type: 'leaseGone', revision } };
   const { key, value } = operation;
-  const keepsType = rules.keptTypes && operation.exactType !== true;
-  const contentType = keepsType ? keptType(before, operation) : operation.contentType;
+  const contentType = typeAfter(before, operation, rules, operation.exactType === true);
+  if (contentType === undefined)
+    return { writes: [], answer: { type: 'notABoolean', revision, key } };
   const next = revision + 1;
   const item = itemAfter(before, { value, contentType, lifetime }, next);
   const created = before === undefined;

@@ -1,8 +1,9 @@
 /**
- * The content types of values that are no strings in JSON and YAML, and the rule by which a put keeps
- * them. The rule is part of level 9, so it must never change.
+ * The content types of values that are no strings in JSON and YAML, and the rules by which a put keeps
+ * them, and keeps a boolean valid. The rules are part of levels 9 and 10, so they must never change.
  */
-import type { Item } from './item.ts';
+import type { ApplyRules } from './apply-context.ts';
+import { type Item, valueLength } from './item.ts';
 
 export const BOOLEAN_TYPE = 'application/vnd.synod.boolean';
 /** A number, a null or a list. */
@@ -17,6 +18,9 @@ const DEFAULT_TYPE =
 /** A number, a null, or words, which may be a misspelt boolean. */
 const SCALAR =
   /^[ \t\r\n]*(?:(?:[a-z"'!,; ]+|~|[-+.\de]+|0x[\da-f]+|[-+]?\.(?:inf|nan))[ \t\r\n]*)?$/i;
+const BOOLEAN = /^[ \t\r\n]*(?:true|false|yes|no|on|off)[ \t\r\n]*$/i;
+/** No boolean is longer, so a put over a longer value need not read its type from the disk. */
+const BOOLEAN_BYTES = 12;
 const BLANKS: ReadonlySet<number> = new Set([0x20, 0x09, 0x0d, 0x0a]);
 const OPENING_BRACKET = 0x5b;
 
@@ -26,14 +30,44 @@ export function isLiteralType(contentType: string | undefined): boolean {
   return contentType === BOOLEAN_TYPE || contentType === LITERAL_TYPE;
 }
 
-/** The content type that a put leaves, unless it insists on its own. */
-export function keptType(before: Item | undefined, put: Content): string {
+export type TypeRules = Pick<ApplyRules, 'checkedBooleans' | 'keptTypes'>;
+
+/**
+ * The content type that a put leaves. `undefined` refuses the put: the key is a boolean, and the
+ * value is none. An exact put insists on its own type.
+ */
+export function typeAfter(
+  before: Content | undefined,
+  put: Content,
+  rules: TypeRules,
+  isExact: boolean,
+): string | undefined {
+  const old = rules.keptTypes && !isExact ? before : undefined;
+  const type = keptType(old, put);
+  if (!rules.checkedBooleans) return type;
+  const isForBoolean =
+    type === BOOLEAN_TYPE || (mayReplaceBoolean(old, put) && old?.contentType === BOOLEAN_TYPE);
+  return isForBoolean && !isBoolean(put.value) ? undefined : type;
+}
+
+export function isBoolean(value: Uint8Array): boolean {
+  if (value.length > BOOLEAN_BYTES) return false;
+  return BOOLEAN.test(Reflect.apply(String.fromCharCode, undefined, value));
+}
+
+/** Such a put needs the key's old type too. */
+export function mayReplaceBoolean(before: Content | undefined, { contentType }: Content): boolean {
+  if (before === undefined || valueLength(before) > BOOLEAN_BYTES) return false;
+  return DEFAULT_TYPE.test(contentType);
+}
+
+export function keptType(before: Content | undefined, put: Content): string {
   if (before === undefined || !mayKeepType(put)) return put.contentType;
   const { contentType } = before;
   return isLiteralType(contentType) ? contentType : put.contentType;
 }
 
-/** Only such a put needs the key's old type, which may take a read from the disk. */
+/** Such a put needs the key's old type, which may take a read from the disk. */
 export function mayKeepType({ contentType, value }: Content): boolean {
   return mayBeLiteral(value) && DEFAULT_TYPE.test(contentType);
 }

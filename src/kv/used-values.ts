@@ -7,8 +7,8 @@ import type { Applying, LifetimeChange, ValueRead, View } from './apply-context.
 import type { Key } from './key.ts';
 import { leaseKey } from './leases/lease-records.ts';
 import type { Lifetime, RequestedLifetime } from './lifetime.ts';
-import { mayKeepType } from './literal-types.ts';
-import type { Action, Guard } from './transactions/transaction.ts';
+import { mayKeepType, mayReplaceBoolean } from './literal-types.ts';
+import type { Action, Guard, PutAction } from './transactions/transaction.ts';
 
 type Memory = Pick<View, 'isInMemory'>;
 
@@ -47,14 +47,24 @@ export function usedByGuard({ end, key, type }: Guard): readonly Key[] {
 }
 
 /** Keys whose values a single-key action or operation reads. Range actions prefetch as they go. */
-export function usedByAction(action: Action | { readonly type: 'branch' }): readonly Key[] {
+export function usedByAction(
+  action: Action | { readonly type: 'branch' },
+  view: Pick<View, 'item'>,
+): readonly Key[] {
   if (action.type === 'put') {
     const lease = leaseRecordOf(action.lifetime);
-    const readsKey = action.prev === true || action.keepValue === true || mayKeepType(action);
+    const readsKey = action.prev === true || action.keepValue === true || usesOldType(action, view);
     return readsKey ? [...lease, action.key] : lease;
   }
   if (action.type === 'delete') return action.prev === true ? [action.key] : NO_KEYS;
   return action.type === 'get' || action.type === 'increment' ? [action.key] : NO_KEYS;
+}
+
+export function usesOldType(
+  put: Pick<PutAction, 'contentType' | 'key' | 'value'>,
+  view: Pick<View, 'item'>,
+): boolean {
+  return mayKeepType(put) || mayReplaceBoolean(view.item(put.key), put);
 }
 
 export function usedByLifetimeChange({ after, before }: LifetimeChange): readonly Key[] {

@@ -51,6 +51,8 @@ function rulesOf(level: Level): SlotRules {
     keptTypes: level >= 9,
     // A lock keeps the sender and the note of the request for it. Before, it kept neither.
     lockClaims: level >= 9,
+    // A put fails if it gives a boolean key another value. Before, it was stored.
+    checkedBooleans: level >= 10,
   });
 }
 

@@ -104,12 +104,12 @@ describe.skipIf(!hasBrowser)('the editor', () => {
     const store = storeOf(page());
     await store.put('flag', 'true', { contentType: BOOLEAN_TYPE });
     const first = await edit('flag');
-    await first.fill('Value', 'false');
+    await first.fill('Value', 'False');
     await first.press('Save');
     await first.sees('was saved in revision');
-    expect(await store.get('flag')).toMatchObject({ text: 'false', contentType: BOOLEAN_TYPE });
+    expect(await store.get('flag')).toMatchObject({ text: 'False', contentType: BOOLEAN_TYPE });
     const view = await edit('flag');
-    await view.fill('Value', 'maybe');
+    await view.fill('Value', '"false"');
     await view.press('Save');
     await view.sees('Nothing was saved');
     await view.tab.getByRole('checkbox', { name: 'Save it as text' }).check();

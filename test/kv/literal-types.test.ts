@@ -1,7 +1,13 @@
 /** When a put keeps the content type of a boolean, a number, a null or a list. */
 import { expect, test } from 'vitest';
+import { rulesAt } from '../../src/levels/applying-table.ts';
 import type { Item } from '../../src/kv/item.ts';
-import { BOOLEAN_TYPE, keptType, LITERAL_TYPE } from '../../src/kv/literal-types.ts';
+import {
+  BOOLEAN_TYPE,
+  keptType,
+  LITERAL_TYPE,
+  typeAfter as checkedType,
+} from '../../src/kv/literal-types.ts';
 
 const stored = (contentType: string): Item => ({
   value: Buffer.from('1'),
@@ -41,4 +47,15 @@ test('only a default type gives way', () => {
     expect(typeAfter(BOOLEAN_TYPE, 'false', type)).toBe(BOOLEAN_TYPE);
   for (const type of ['text/html', 'application/octet-stream; flags=4', LITERAL_TYPE])
     expect(typeAfter(BOOLEAN_TYPE, 'false', type)).toBe(type);
+});
+
+test.each([
+  ['auto', BOOLEAN_TYPE, undefined],
+  ['n/a', 'text/plain', undefined],
+  ['false'.padEnd(12), BOOLEAN_TYPE, BOOLEAN_TYPE],
+  ['false'.padEnd(13), BOOLEAN_TYPE, undefined],
+])('%j over a boolean leaves %s at level 9, and %s at level 10', (text, ...types) => {
+  const put = { value: Buffer.from(text), contentType: 'text/plain' };
+  const longest = { ...stored(BOOLEAN_TYPE), value: Buffer.from('true'.padEnd(12)) };
+  expect([9, 10].map((level) => checkedType(longest, put, rulesAt(level), false))).toEqual(types);
 });

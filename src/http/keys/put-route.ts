@@ -56,6 +56,7 @@ export const PUT = {
     ...CONDITION_PROBLEMS,
     ...BODY_PROBLEMS,
     'lease_expired',
+    'not_a_boolean',
     'disk_full',
     'memory_full',
     'quota_exceeded',

@@ -7,9 +7,11 @@ import type {
   Deleted,
   Incremented,
   LeaseAnswer,
+  NotABoolean,
   PutDone,
   TransactionDone,
 } from '../../kv/answer.ts';
+import { booleanRefusal } from '../../api/boolean-refusal.ts';
 import { MAX_DELETED_KEYS } from '../../kv/apply-context.ts';
 import { MEMORY_REFUSAL, RESPONSE_REFUSAL } from '../../replica/capacity/memory-pressure.ts';
 import { hasCode, type Notice } from '../../notices/notice.ts';
@@ -245,6 +247,8 @@ export function replyOfAnswer(answer: CommandAnswer): WriteReply {
       return { type: 'refused', revision, problem: guardsFailed(answer.failed) };
     case 'notANumber':
       return { type: 'refused', revision, problem: notANumber(answer.action) };
+    case 'notABoolean':
+      return { type: 'refused', revision, problem: notABoolean(answer) };
     case 'resultTooLarge': {
       const { actual, max } = answer;
       const problem = tooLarge('result_too_large', 'resultBytes', max, actual);
@@ -343,6 +347,11 @@ function alreadyCompacted(compactedRevision: number): Problem {
 function notANumber(action: number | undefined): Problem {
   const detail = 'the value is not a whole number, or the sum would exceed 2^53';
   return new Problem('not_a_number', detail, action === undefined ? {} : { extra: { action } });
+}
+
+function notABoolean({ action, key }: NotABoolean): Problem {
+  const detail = `${booleanRefusal(key)}: to make the key a string, send \`Prefer: exact-type\``;
+  return new Problem('not_a_boolean', detail, action === undefined ? {} : { extra: { action } });
 }
 
 /** The 404 for a missing key. `headers` are added to the response. */

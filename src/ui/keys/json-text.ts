@@ -31,8 +31,6 @@ const JSON_START =
 /** The content types that clients send by default, and that of a number, a null or a list. */
 const VAGUE_TYPE =
   /^(?:text\/plain|application\/(?:octet-stream|x-www-form-urlencoded|vnd\.synod\.literal))\s*(?:;|$)/i;
-/** Any other text than true or false would stop `synod render`. */
-const BOOLEAN_TYPE = 'application/vnd.synod.boolean';
 /** Maximum nesting to search for an error, because jsonc-parser is recursive. */
 const MAX_DEPTH = 1000;
 const INDENT = '  ';
@@ -45,7 +43,6 @@ export function isJsonType(contentType: string): boolean {
 
 /** Guesses whether a value is JSON from its content type or, if that is generic, its start. */
 export function isMeantAsJson(text: string, contentType: string): boolean {
-  if (contentType === BOOLEAN_TYPE) return !/^\s*(?:True|TRUE|False|FALSE)\s*$/.test(text);
   return isJsonType(contentType) || (VAGUE_TYPE.test(contentType) && JSON_START.test(text));
 }
 

@@ -40,7 +40,7 @@ import { type Lifetime, lifetimeOf, ttlUntil } from './lifetime.ts';
 import { NoQuorum } from './quorum.tsx';
 import { ValueDiff } from './value-diff.tsx';
 import { ValueField, wrongAt } from './value-field.tsx';
-import { bytesIn, draftOf, isSameBytes } from './value-text.ts';
+import { bytesIn, type Draft, draftOf, isSameBytes } from './value-text.ts';
 import type { Written } from './written-notice.tsx';
 
 const TEXT = texts(
@@ -52,6 +52,7 @@ const TEXT = texts(
     type: 'Content type',
     wrongType: 'A content type has only ASCII characters, such as text/plain.',
     notJson: 'Nothing was saved: the value is not valid JSON. Correct it, or save it as text.',
+    notBoolean: 'Nothing was saved: the key is a boolean. Write true or false, or save it as text.',
     asText: 'Save it as text (text/plain)',
     present: (revision: number) => `Now, revision ${revision}`,
     restored: 'After restoring',
@@ -82,6 +83,7 @@ const TEXT = texts(
     type: '内容类型',
     wrongType: '内容类型只能包含 ASCII 字符，例如 text/plain。',
     notJson: '未保存：JSON 有语法错误。请先改正，或按纯文本保存。',
+    notBoolean: '未保存：该键是布尔值。请填写 true 或 false，或按纯文本保存。',
     asText: '按纯文本（text/plain）保存',
     present: (revision: number) => `当前（修订号 ${revision}）`,
     restored: '恢复后',
@@ -124,7 +126,9 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
   /** What is odd about the new key's name, once the user has been told. */
   const oddity = useSignal<Oddity | undefined>(undefined);
   const conflict = useSignal<KeyState | undefined>(undefined);
-  /** How invalid JSON was handled: the save was refused, or the user chose to save as text. */
+  /** The value that the cluster has refused for a boolean. */
+  const noBoolean = useSignal<Draft | undefined>(undefined);
+  /** How an invalid value was handled: the save was refused, or the user chose to save as text. */
   const verdict = useSignal<'refused' | 'asText' | undefined>(undefined);
 
   const fields = useMemo<Fields>(
@@ -149,7 +153,8 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
   }, [action.failure]);
 
   const isBroken = json?.problem !== undefined;
-  const isAsText = isBroken && verdict.value === 'asText';
+  const isNoBoolean = noBoolean.value === draft.value;
+  const isAsText = (isBroken || isNoBoolean) && verdict.value === 'asText';
   const stored = useMemo(() => storedLifetime(edit, conflict.value), [conflict.value]);
   const storedTtl = useMemo(
     () => stored.ttl ?? (stored.untilMs === undefined ? '' : ttlUntil(stored.untilMs)),
@@ -195,6 +200,11 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
     } catch (error) {
       if (error instanceof SynodError && error.outcome === 'unknown')
         keepAttempt(edit, attempt, fields);
+      if (error instanceof SynodError && error.code === 'not_a_boolean') {
+        noBoolean.value = fields.draft;
+        verdict.value = 'refused';
+        return;
+      }
       if (!(error instanceof ConditionFailed)) throw error;
       const present = await readKey(put.key);
       if (key.peek() !== put.key) return;
@@ -269,9 +279,9 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
             editor={editor}
             onFile={(type) => type !== '' && retype(type)}
           />
-          {isBroken && verdict.value !== undefined && (
+          {(isBroken || isNoBoolean) && verdict.value !== undefined && (
             <Notice tone={isAsText ? 'warn' : 'bad'}>
-              <p class="keys-tight">{text.notJson}</p>
+              <p class="keys-tight">{isBroken ? text.notJson : text.notBoolean}</p>
               <label>
                 <input
                   type="checkbox"

@@ -448,7 +448,7 @@ function withValues(keys: readonly Key[], text: string): Bench {
 
 describe('values on the disk', () => {
   test('are not read to replace, delete or count them', () => {
-    const bench = withValues(['a', 'b', 'c', 'd'], '5');
+    const bench = withValues(['a', 'b', 'c', 'd'], 'no boolean...');
     const count = { type: 'list', start: '', limit: 1, keysOnly: true, count: true } as const;
     const guards = [{ type: 'version', key: 'c', comparison: '=', operand: 1 } as const];
     bench.push(2, put('a', '10.0.0.1:80'), { type: 'delete', key: 'b', prev: false });
@@ -458,10 +458,17 @@ describe('values on the disk', () => {
   });
 
   test('are loaded together for the puts that may keep a type', () => {
-    const bench = withValues(['a', 'b', 'c'], '5');
+    const bench = withValues(['a', 'b', 'c'], 'no boolean...');
     bench.push(2, put('a', 'false'), put('b', '10.0.0.1:80'), put('c', '6'));
     bench.settle();
     expect(bench.store.loads).toEqual([['a', 'c']]);
+  });
+
+  test('are loaded together if they are as short as a boolean', () => {
+    const bench = withValues(['a', 'b'], 'false'.padEnd(12));
+    bench.push(2, put('a', 'n/a'), put('b', 'n/a'));
+    bench.settle();
+    expect(bench.store.loads).toEqual([['a', 'b']]);
   });
 
   test('are loaded while other work goes on, and the wait for the disk is watched', () => {

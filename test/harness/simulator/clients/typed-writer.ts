@@ -13,7 +13,19 @@ import { identifyingGuard } from './writes.ts';
 type Options = Omit<LeaseClientOptions, 'holders' | 'number' | 'ttlsMs' | 'probes'>;
 
 const TYPES = [BOOLEAN_TYPE, LITERAL_TYPE, 'text/plain', 'application/octet-stream', 'text/html'];
-const TEXTS = ['false', 'false\n', '8080', '1.10', '', ' ["a"]', 'maybe', 'two words', '{}'];
+const TEXTS = [
+  'false',
+  'false\n',
+  'Off',
+  'n/a',
+  '8080',
+  '1.10',
+  '',
+  ' ["a"]',
+  'maybe',
+  'two words',
+  '{}',
+];
 
 export class TypedWriter {
   readonly #options: Options;

@@ -28,7 +28,7 @@ import { AccessModel } from './access-model.ts';
 import { LeaseModel, type ModelMoment } from './lease-model.ts';
 import { QuotaModel } from './quota-model.ts';
 import { exceededBulkLimit, modelTransaction, sumOf } from './transaction-model.ts';
-import { typeAfter } from './type-model.ts';
+import { typeAfter, type TypeRules } from './type-model.ts';
 import { type ContentHash, EMPTY_HASH, itemHash, minus, plus } from './content-hash.ts';
 
 export interface ModelWrite {
@@ -65,6 +65,8 @@ export class StoreModel {
   hasBulkDeletes = false;
   /** From level 9, a put can keep the content type of a literal. */
   keepsTypes = false;
+  /** From level 10, a put cannot give a boolean another value. */
+  checksBooleans = false;
 
   constructor(maxChangedKeys: number, leases: LeaseLimits = DEFAULT_LEASE_LIMITS) {
     this.#maxChangedKeys = maxChangedKeys;
@@ -208,10 +210,12 @@ export class StoreModel {
   #put(operation: Put, { timeMs }: ModelMoment): ModelResult {
     const { key, value, condition, prev } = operation;
     const before = this.#items.get(key);
-    const contentType = typeAfter(before, operation, this.keepsTypes && !operation.exactType);
+    const contentType = typeAfter(before, operation, this.#typeRules(operation));
     if (!allows(condition, before)) return this.#failed(before);
     const lifetime = this.leases.lifetimeOf(operation.lifetime, timeMs);
     if (lifetime === 'gone') return this.#unchanged({ type: 'leaseGone', revision: 0 });
+    if (contentType === undefined)
+      return this.#unchanged({ type: 'notABoolean', revision: 0, key });
     const mortal = lifetime === undefined ? {} : { lifetime };
     const revision = this.#revision + 1;
     const version = before === undefined ? 1 : before.version + 1;
@@ -270,13 +274,17 @@ export class StoreModel {
     const maxChangedKeys = this.#maxChangedKeys;
     const lifetimeOf = (requested: RequestedLifetime | undefined) =>
       this.leases.lifetimeOf(requested, timeMs);
-    const keepsTypes = this.keepsTypes && !transaction.exactType;
-    const bounds = { maxChangedKeys, lifetimeOf, hasBulkDeletes: this.hasBulkDeletes, keepsTypes };
+    const types = this.#typeRules(transaction);
+    const bounds = { maxChangedKeys, lifetimeOf, hasBulkDeletes: this.hasBulkDeletes, ...types };
     const outcome = modelTransaction(this.#items, transaction, next, bounds);
     const { after, answer, written } = outcome;
     if (after === undefined) return this.#unchanged({ ...answer, revision: 0 });
     const writes = Array.from(written, (key) => ({ key, item: after.get(key) }));
     return this.#changed({ ...answer, revision: next }, writes);
+  }
+
+  #typeRules({ exactType }: Put | Transaction): TypeRules {
+    return { keepsTypes: this.keepsTypes && !exactType, checksBooleans: this.checksBooleans };
   }
 
   #failed(before: Item | undefined): ModelResult {

@@ -24,6 +24,7 @@ export interface TransactionBounds {
   /** From level 5, range guards and range deletes without `prev` have limits of their own. */
   readonly hasBulkDeletes?: boolean;
   readonly keepsTypes?: boolean;
+  readonly checksBooleans?: boolean;
   /** The lifetime that a put requests. `'gone'`: its lease has ended. */
   readonly lifetimeOf: (requested: RequestedLifetime | undefined) => Lifetime | undefined | 'gone';
 }
@@ -197,10 +198,11 @@ class Steps {
     if (requested === 'gone') this.refusal ??= { type: 'leaseGone', action };
     const { contentType, value } = (keepValue ? before : undefined) ?? {
       value: put.value,
-      contentType: typeAfter(before, put, this.#bounds.keepsTypes === true),
+      contentType: typeAfter(before, put, this.#bounds),
     };
+    if (contentType === undefined) this.refusal ??= { type: 'notABoolean', key, action };
     const lifetime = requested === 'gone' ? undefined : requested;
-    const version = this.#set(key, { contentType, value, lifetime });
+    const version = this.#set(key, { contentType: contentType ?? '', value, lifetime });
     const prev = put.prev === true ? { prev: before ?? null } : {};
     return { type: 'put', key, created, version, ...prev };
   }
