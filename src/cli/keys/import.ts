@@ -2,6 +2,9 @@
 import { durationMs } from '../../client/duration.ts';
 import { ConditionFailed } from '../../client/client.ts';
 import type { JsonObject } from '../../client/json.ts';
+import { booleanRefusal } from '../../api/boolean-refusal.ts';
+import type { Item } from '../../client/item.ts';
+import { BOOLEAN_TYPE, isLiteralType, typeAfter } from '../../kv/literal-types.ts';
 import type { Call } from '../command-tree.ts';
 import { parseDuration } from '../durations.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
@@ -10,7 +13,7 @@ import { amount, Progress } from '../progress.ts';
 import { limitsOf } from '../revision-limits.ts';
 import type { Session } from '../session.ts';
 import type { CopyOptions } from './copy/copy-options.ts';
-import { type ImportedKey, ImportFile, type Leased } from './import-file.ts';
+import { type ImportedKey, type ImportedPut, ImportFile, type Leased } from './import-file.ts';
 import { refusal } from './import-formats.ts';
 import { type ImportInput, openImportInput } from './import-input.ts';
 import { absenceGuards, isUnchanged, storedItems } from './stored-items.ts';
@@ -22,6 +25,8 @@ const CURL_LIMITS = { keys: 500, valueBytes: Infinity };
 const BATCH_CHARS = 1_000_000;
 /** How often a batch is compared and sent while other clients change its keys. */
 const ATTEMPTS = 5;
+const BYTES_TYPE = 'application/octet-stream';
+const TYPE_RULES = { keptTypes: true, checkedBooleans: true };
 const FILE_OPTIONS: ReadonlySet<string> = new Set(['dryRun', 'leased', 'note']);
 
 export async function importKeys(call: Call<CopyOptions>): Promise<number | void> {
@@ -84,18 +89,27 @@ interface Size {
 }
 
 /** Validates the whole input. */
-async function check({ input, leased, session }: Job): Promise<Size> {
+async function check(job: Job): Promise<Size> {
+  const { input, leased, session } = job;
   const file = new ImportFile(leased);
   const progress = new Progress(session.out, { unit: 'keys checked' });
   let count = 0;
   let limits = CURL_LIMITS;
+  let last: Buffer = Buffer.alloc(0);
+  let isAscending = true;
   let largest: { readonly bytes: number; readonly key?: ImportedKey } = { bytes: 0 };
   try {
     for await (const key of file.keys(input.read())) {
       const bytes = Buffer.byteLength(key.put.value, key.put.encoding);
       if (bytes > largest.bytes) largest = { bytes, key };
+      if (key.put.contentType === BOOLEAN_TYPE) withType(key, undefined);
+      const name = nameOf(key);
+      isAscending &&= last.compare(name) < 0;
+      last = name;
       progress.at((count += 1));
     }
+    // Exports are sorted, so only other files need all their names in memory.
+    if (!isAscending) await refuseRepeats(job);
     if (!session.isCurl) limits = await limitsOf(session);
     const most = limits.valueBytes;
     if (largest.key !== undefined && largest.bytes > most) {
@@ -110,6 +124,40 @@ async function check({ input, leased, session }: Job): Promise<Size> {
   if (count === 0) session.out.note('Warning: there are no keys to import.');
   for (const note of file.notes) session.out.note(`Warning: ${note}.`);
   return { count, batchKeys: Math.min(limits.keys, BATCH_KEYS) };
+}
+
+function nameOf({ put }: ImportedKey): Buffer {
+  return Buffer.from(put.key64, 'base64url');
+}
+
+async function refuseRepeats({ input, leased }: Job): Promise<void> {
+  const read = () => new ImportFile(leased).keys(input.read());
+  const seen = new Set<string>();
+  for await (const key of read()) {
+    if (seen.size < seen.add(key.put.key64).size) continue;
+    for await (const { place, put } of read()) {
+      if (put.key64 !== key.put.key64) continue;
+      const problem = `the key "${printable(nameOf(key).toString())}" is in line ${place.line()} too`;
+      throw refusal(key.place, problem, ['keep one of them']);
+    }
+  }
+}
+
+/**
+ * Applies the cluster's rule for types in advance. A dry run then knows its refusals, and a key
+ * without a type keeps the stored one in a batch whose other keys insist on theirs.
+ */
+function withType(key: ImportedKey, stored: Item | undefined): ImportedPut {
+  const { put } = key;
+  if (put.contentType !== BOOLEAN_TYPE && !isLiteralType(stored?.contentType)) return put;
+  const value = Buffer.from(put.value, put.encoding);
+  const wanted = { value, contentType: put.contentType ?? BYTES_TYPE };
+  const before = stored && { contentType: stored.contentType, value: stored.bytes };
+  const contentType = typeAfter(before, wanted, TYPE_RULES, put.contentType !== undefined);
+  if (contentType !== undefined) return { ...put, contentType };
+  throw refusal(key.place, booleanRefusal(nameOf(key).toString('latin1')), [
+    'to make the key a string, give it "contentType":"text/plain"',
+  ]);
 }
 
 async function write(job: Job, size: Size): Promise<Batch['skipped']> {
@@ -160,7 +208,7 @@ function isOutdated(error: unknown): boolean {
   return error instanceof CommandError && error.cause instanceof ConditionFailed;
 }
 
-/** Batches puts into transactions. A transaction can write each key only once. */
+/** Batches puts into transactions. */
 class Batch {
   readonly #session: Session;
   readonly #isDry: boolean;
@@ -181,7 +229,7 @@ class Batch {
   async add(key: ImportedKey): Promise<void> {
     const chars = JSON.stringify(key.put).length;
     const isFull = this.#keys.size >= this.#size.batchKeys || this.#chars + chars > BATCH_CHARS;
-    if (isFull || this.#keys.has(key.put.key64)) await this.flush();
+    if (isFull) await this.flush();
     this.#keys.set(key.put.key64, key);
     this.#chars += chars;
   }
@@ -242,7 +290,7 @@ class Batch {
       if (item === undefined) return compared;
       if (isUnchanged(key, item)) this.skipped.unchanged += 1;
       else if (item.lease === undefined && (item.ttlMs === undefined || key.put.ttl !== undefined))
-        return compared;
+        return { ...compared, put: withType(key, item) };
       else {
         this.skipped.leased += 1;
         this.#session.out.note(
@@ -265,7 +313,7 @@ class Batch {
     const undone = 'nothing was written';
     const exactType = all.some(({ put }) => put.contentType !== undefined);
     if (this.#chars > BATCH_CHARS) {
-      const { contentType = 'application/octet-stream', encoding, key64, ttl, value } = first;
+      const { contentType = BYTES_TYPE, encoding, key64, ttl, value } = first;
       const [key, body] = [Buffer.from(key64, 'base64url'), Buffer.from(value, encoding)];
       return this.#session.write({ undone }, ({ kv }, call) =>
         kv.put(key, body, {
