@@ -100,7 +100,7 @@ test('only the commands that send requests get options', async () => {
 
 test("a command in a replica's refusal names the cluster", async () => {
   const detail = 'raise the level with "synod upgrade finish"';
-  const error = new SynodError({ code: 'level_too_low', detail, outcome: 'not_applied' });
+  const error = new SynodError({ code: 'level_too_low', detail, outcome: 'not_applied', retryable: false });
   expect(await shown(error, STAGING)).toContain(`"synod upgrade finish ${TO_STAGING}"`);
 });
 

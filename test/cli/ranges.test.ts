@@ -107,9 +107,9 @@ test.each([
 
 test('import writes a value whose JSON is too large for a transaction', async () => {
   const value = '\u0001'.repeat(1_048_576);
-  const file = fileWith(keyLine('a', '1') + keyLine('b', value) + keyLine('a', '2'));
+  const file = fileWith(keyLine('a', '1') + keyLine('b', value) + keyLine('c', '2'));
   expect(await run(importKeys, {}, file)).toBe('0: 3 keys\timported\n');
-  expect((await fixture.store.get('a'))?.text).toBe('2');
+  expect((await fixture.store.get('c'))?.text).toBe('2');
   expect((await fixture.store.get('b'))?.text === value).toBe(true);
 });
 

@@ -95,11 +95,11 @@ test('a boolean stays one, whatever overwrites it', async () => {
   expect(await rendered()).toEqual(Object.fromEntries(names.map((name) => [name, false])));
 });
 
-test('a value that does not fit stops the render, which names the way out', async () => {
+test('a value that does not fit is refused, with the way out', async () => {
   const { apply, output, rendered, run } = open('m/');
   await apply('in.yaml', 'flag: false\n');
-  await output('put m/flag flase');
-  expect(await run('render --prefix m/ --format yaml')).toMatchObject(failure('--type text/plain'));
+  expect(await run('put m/flag flase')).toMatchObject(failure('--type text/plain'));
+  expect(await rendered()).toEqual({ flag: false });
   await output('put m/flag auto --type text/plain');
   expect(await rendered()).toEqual({ flag: 'auto' });
   await apply('in.yaml', 'most: .inf\n');
