@@ -19,11 +19,11 @@ const TO_STAGING = '--endpoints=http://127.0.0.1:1';
 const PROD = { name: 'prod', endpoints: ['https://127.0.0.1:2'], tokenFile: '/prod.token' };
 
 /** What the user sees of an error. */
-async function shown(error: Error, options: SessionOptions, variables = {}): Promise<string> {
+async function shown(thrown: Error, options: SessionOptions, variables = {}): Promise<string> {
   let said = '';
   const paper: Sink = { write: (text) => ((said += String(text)), true), once: () => undefined };
   const session = new Session(options, new Output(paper, paper, {}), variables);
-  await runReported(session.out, () => Promise.reject(error));
+  await runReported(session.out, () => Promise.reject(thrown));
   return said;
 }
 
@@ -100,7 +100,12 @@ test('only the commands that send requests get options', async () => {
 
 test("a command in a replica's refusal names the cluster", async () => {
   const detail = 'raise the level with "synod upgrade finish"';
-  const error = new SynodError({ code: 'level_too_low', detail, outcome: 'not_applied', retryable: false });
+  const error = new SynodError({
+    code: 'level_too_low',
+    detail,
+    outcome: 'not_applied',
+    retryable: false,
+  });
   expect(await shown(error, STAGING)).toContain(`"synod upgrade finish ${TO_STAGING}"`);
 });
 
