@@ -17,7 +17,8 @@ import { readPrefixes } from './prefixes.ts';
 import { readSource, type SourceOptions } from './source.ts';
 import { withStoredNames } from './stored-names.ts';
 import { unescapedName } from './tree-names.ts';
-import { fitsItsType, withType } from './typed-value.ts';
+import { BOOLEAN_TYPE, isBoolean } from '../../kv/literal-types.ts';
+import { withType } from './typed-value.ts';
 import { placeOf, treePlaceOf, type Wanted } from './wanted.ts';
 
 export interface PlanOptions extends SourceOptions {
@@ -152,7 +153,7 @@ function checkValue({ after, before }: Change, maxBytes: number): void {
       `has ${value.length} bytes; at most ${maxBytes} are allowed`,
       'leave it out, or raise limits.valueBytes',
     );
-  if (!fitsItsType({ contentType, text: value.toString() }))
+  if (contentType === BOOLEAN_TYPE && !isBoolean(value))
     throw refused(
       after,
       'is a boolean, but this value is neither true nor false',

@@ -28,10 +28,6 @@ export function literalTextOf(item: Stored): string | undefined {
   );
 }
 
-export function fitsItsType(value: Omit<Stored, 'key'>): boolean {
-  return value.contentType !== BOOLEAN_TYPE || textIfLiteral(value) !== undefined;
-}
-
 /** Like `literalTextOf`, in JSON. Also `undefined` for `.inf` and `.nan`, which JSON lacks. */
 export function literalOf(item: Stored): string | undefined {
   const text = literalTextOf(item);
