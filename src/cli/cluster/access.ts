@@ -78,7 +78,7 @@ export async function listUsers({ session }: Call<object>): Promise<void> {
     return session.out.note('There are no users: "etcdctl user add" makes one.');
   session.out.table(
     [...USERS_HEAD, 'ETAG'],
-    listed.users.map((user) => [...userRow(session, user), user.etag ?? '']),
+    listed.users.map((user) => [...userRow(session, user), user.etag]),
   );
 }
 
@@ -308,7 +308,7 @@ function ratesIn({ byteRate, rate }: RuleOptions): RatesChange {
 
 function rowOf(session: Session, token: ListedToken): readonly string[] {
   const [requests, bytes] = rateTexts(session, token);
-  return [token.name, rulesIn(session, token), requests, expiryOf(token), bytes, token.etag ?? ''];
+  return [token.name, rulesIn(session, token), requests, expiryOf(token), bytes, token.etag];
 }
 
 function userRow(session: Session, user: EtcdUser): readonly string[] {

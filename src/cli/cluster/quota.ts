@@ -83,7 +83,7 @@ async function quotaOn(session: Session, wanted: Key): Promise<Quota | undefined
 }
 
 function showQuotas({ out }: Session, quotas: readonly Quota[]): void {
-  const rows = quotas.map(({ bytes, etag = '', keys, maxBytes, maxKeys, prefix, prefix64 }) => {
+  const rows = quotas.map(({ bytes, etag, keys, maxBytes, maxKeys, prefix, prefix64 }) => {
     const size = (count: number): string =>
       out.isTerminal ? limitText(count, maxBytes ?? 0) : `${count}`;
     return [

@@ -23,7 +23,7 @@ export function needsAttention({ bytes, keys, maxBytes, maxKeys }: Quota): boole
   return usageOf(keys, maxKeys).state !== 'free' || usageOf(bytes, maxBytes).state !== 'free';
 }
 
-export function isAbove({ bytes, keys, maxBytes, maxKeys }: Quota): boolean {
+export function isAbove({ bytes, keys, maxBytes, maxKeys }: Omit<Quota, 'etag'>): boolean {
   return keys > (maxKeys ?? Infinity) || bytes > (maxBytes ?? Infinity);
 }
 
