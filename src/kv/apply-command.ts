@@ -19,6 +19,7 @@ import {
   keepAnswer,
   type IdempotencyLimits,
 } from './idempotency.ts';
+import { keepingElectedKey } from './leases/elected-key.ts';
 import { isOpen } from './leases/lock-and-lease-grants.ts';
 import { LeaseDraft, lockOf } from './leases/lease-draft.ts';
 import type { EndLimits } from './leases/lease-end.ts';
@@ -102,9 +103,11 @@ function* fencedSteps(
   limits: CommandLimits,
 ): Applying<Applied> {
   if (fence !== undefined) yield* loaded(view, [lockKey(fence.name)]);
-  if (isStale(view, fence)) return staleFence(view, fence, context);
+  if (fence !== undefined && isStale(view, fence)) return staleFence(view, fence, context);
   const { quotas, revision } = context;
-  let applied = yield* applySteps(view, operation, context, limits);
+  const wanted =
+    fence && context.rules.electedKeys ? keepingElectedKey(view, fence.name, operation) : operation;
+  let applied = yield* applySteps(view, wanted, context, limits);
   if (quotas !== undefined && quotas.current.size > 0) {
     applied = yield* charged(view, quotas, applied, revision);
   }
@@ -114,8 +117,8 @@ function* fencedSteps(
 }
 
 /** Whether a fencing token is stale: its lock is free, or the holder has a different token. */
-function isStale(view: Items, fence: Fence | undefined): fence is Fence {
-  return fence !== undefined && lockOf(view, fence.name)?.fence !== fence.fence;
+function isStale(view: Items, fence: Fence): boolean {
+  return lockOf(view, fence.name)?.fence !== fence.fence;
 }
 
 function staleFence(view: Items, { name }: Fence, { revision }: ApplyContext): Applied {

@@ -33,6 +33,7 @@ export interface ApplyRules {
   readonly pagedLists: boolean;
   readonly keptTypes: boolean;
   readonly checkedBooleans: boolean;
+  readonly electedKeys: boolean;
 }
 
 export interface ApplyContext extends Moment {

@@ -137,7 +137,7 @@ function applyPut(
 ): Applied {
   const { revision } = context;
   if (!isMet(operation.condition, before)) return conditionFailed(before, revision);
-  const lifetime = lifetimeOf(view, operation.lifetime, context);
+  const lifetime = lifetimeOf(view, operation.lifetime, context, before);
   if (lifetime === 'gone') return { writes: [], answer: { type: 'leaseGone', revision } };
   const { key, value } = operation;
   const contentType = typeAfter(before, operation, rules, operation.exactType === true);

@@ -45,8 +45,11 @@ export function lifetimeOf(
   view: Pick<View, 'item'>,
   requested: RequestedLifetime | undefined,
   { timeMs }: Moment,
+  before: Item | undefined,
 ): Lifetime | 'gone' | undefined {
   if (requested === undefined) return undefined;
+  if (requested.type === 'keptLease')
+    return before?.lifetime?.type === 'lease' ? before.lifetime : undefined;
   if (requested.type === 'ttl')
     return { type: 'until', untilMs: Math.ceil(timeMs + requested.ttlMs) };
   return livingLease(view, requested.lease) === undefined ? 'gone' : requested;

@@ -12,10 +12,14 @@ export type Lifetime =
   /** The key's expiry time, in cluster time. */
   | { readonly type: 'until'; readonly untilMs: number };
 
-/** A put's requested lifetime: an existing lease, or a TTL that starts when the put is applied. */
+/**
+ * A put's requested lifetime: an existing lease, a TTL that starts when the put is applied, or the
+ * lease that the key has then, if any.
+ */
 export type RequestedLifetime =
   | { readonly type: 'lease'; readonly lease: LeaseId }
-  | { readonly type: 'ttl'; readonly ttlMs: number };
+  | { readonly type: 'ttl'; readonly ttlMs: number }
+  | { readonly type: 'keptLease' };
 
 /** The maximum TTL: ten years. */
 export const MAX_TTL_MS = 315_360_000_000;
@@ -25,6 +29,7 @@ export const MAX_LEASE_TTL_MS = 9_000_000_000_000;
 
 const LEASE = 1;
 const TIME = 2;
+const KEPT_LEASE = 3;
 
 export function writeLifetime(sink: ByteSink, lifetime: Lifetime): void {
   sink.writeByte(lifetime.type === 'lease' ? LEASE : TIME);
@@ -39,6 +44,7 @@ export function readLifetime(reader: ByteReader): Lifetime {
 }
 
 export function writeRequestedLifetime(sink: ByteSink, requested: RequestedLifetime): void {
+  if (requested.type === 'keptLease') return sink.writeByte(KEPT_LEASE);
   sink.writeByte(requested.type === 'lease' ? LEASE : TIME);
   if (requested.type === 'lease') sink.writeCount(requested.lease);
   else writeTtl(sink, requested.ttlMs);
@@ -47,6 +53,7 @@ export function writeRequestedLifetime(sink: ByteSink, requested: RequestedLifet
 export function readRequestedLifetime(reader: ByteReader): RequestedLifetime {
   const kind = reader.readByte();
   if (kind === LEASE) return { type: 'lease', lease: readPositive(reader) };
+  if (kind === KEPT_LEASE) return { type: 'keptLease' };
   if (kind !== TIME) return reader.refuse('unknown lifetime type');
   return { type: 'ttl', ttlMs: readTtl(reader) };
 }

@@ -53,6 +53,8 @@ function rulesOf(level: Level): SlotRules {
     lockClaims: level >= 9,
     // A put fails if it gives a boolean key another value. Before, it was stored.
     checkedBooleans: level >= 10,
+    // A fenced put leaves the key of an election under its lock's lease. Before, it took it off.
+    electedKeys: level >= 10,
   });
 }
 

@@ -27,6 +27,7 @@ import type { CommandId } from '../../src/kv/command-id.ts';
 import type { Key } from '../../src/kv/key.ts';
 import type { Operation } from '../../src/kv/operation.ts';
 import type { Command, Slot } from '../../src/paxos/command.ts';
+import { isTooNew } from '../../src/levels/gates.ts';
 import { NEWEST_LEVEL } from '../../src/paxos/cluster-level.ts';
 import type {
   RequestedChange,
@@ -165,6 +166,7 @@ export class MemoryReplica implements ReplicaApi {
   }
 
   write(operation: Operation, options: WriteOptions, done: WriteDone): void {
+    if (isTooNew(operation, this.level)) return done({ type: 'notApplied', reason: 'levelTooLow' });
     this.writes += 1;
     this.writeDeadlines.push(options.deadlineMs);
     const planned = this.plannedWrites.shift();

@@ -14,10 +14,9 @@ test('the API offers everything that the last release did', () => {
   const today = JSON.parse(
     JSON.stringify(runToEnd(describeApiInSteps(ROUTES, DEFAULT_HTTP_LIMITS, version))),
   );
-  // No request needs level 10, and these routes had no other conflict than `level_too_low`.
+  // No request to these routes needs level 10, and they had no other conflict than `level_too_low`.
   const gone = narrowings(released, today).filter((line) => !line.endsWith('"level_too_low"'));
   expect(gone).toEqual([
-    'PUT /v1/kv/{key}: status 409 is gone',
     'DELETE /v1/kv: status 409 is gone',
     'GET /v1/undo: status 409 is gone',
     'DELETE /v1/quotas: status 409 is gone',

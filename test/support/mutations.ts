@@ -89,7 +89,7 @@ export const UNDO_IGNORES_RIGHTS: Mutation = {
   replace: '',
 };
 
-const IN_PUT = 'const lifetime = lifetimeOf(view, operation.lifetime, context);';
+const IN_PUT = 'const lifetime = lifetimeOf(view, operation.lifetime, context, before);';
 export const PUT_HANGS = before('kv/apply.ts', IN_PUT, 'for (;;) {}');
 export const PUT_THROWS = before('kv/apply.ts', IN_PUT, 'null.value;');
 

@@ -31,7 +31,8 @@ export const PUT = {
   description:
     'The body is the value, byte for byte. Use `If-None-Match: *` to only create a key, and ' +
     '`If-Match` with an ETag for a compare-and-set. Without `ttl` or `lease`, the key ' +
-    'stays until it is deleted, even if it had a time to live before.',
+    'stays until it is deleted, even if it had a time to live before. The key of an election ' +
+    'keeps its lease if the put has the `Fence` of that election.',
   access: 'writeKey',
   pathParameter: KEY_IN_PATH,
   isTraffic: true,
@@ -57,6 +58,7 @@ export const PUT = {
     ...BODY_PROBLEMS,
     'lease_expired',
     'not_a_boolean',
+    'level_too_low',
     'disk_full',
     'memory_full',
     'quota_exceeded',

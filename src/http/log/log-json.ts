@@ -37,6 +37,7 @@ import { originFields, resultFields } from './command-origin.ts';
 /** Serializes a put's TTL or lease as a JSON field. Returns an empty string if it has neither. */
 function jsonLifetime(lifetime: RequestedLifetime | undefined): string {
   if (lifetime === undefined) return '';
+  if (lifetime.type === 'keptLease') return ',"lease":"keep"';
   if (lifetime.type === 'lease') return `,"lease":"${lifetime.lease}"`;
   return `,"ttl":"${formatDuration(lifetime.ttlMs)}"`;
 }

@@ -5,7 +5,7 @@ import { invalid, type LIFETIME_PARAMETERS, type Query } from './query.ts';
 import { quoteBytes } from './quoting.ts';
 import { parseLeaseId, parseTtlMs, TTL_RULE } from './numbers-and-durations.ts';
 
-/** Parses `?ttl=30s` and `?lease=ID`. */
+/** Parses `?ttl=30s`, `?lease=ID` and `?lease=keep`. */
 export function parseLifetime(
   query: Query<keyof typeof LIFETIME_PARAMETERS>,
 ): RequestedLifetime | undefined {
@@ -15,6 +15,7 @@ export function parseLifetime(
   if (ttl !== undefined && lease !== undefined) {
     throw invalid('lease', 'cannot be combined with `ttl`: a key has one or the other');
   }
+  if (lease === 'keep') return { type: 'keptLease' };
   const ttlMs = ttl === undefined ? undefined : parseTtlMs(ttl);
   const id = lease === undefined ? undefined : parseLeaseId(lease);
   if (ttlMs === undefined && id === undefined) throw invalidLifetime(ttl, lease);

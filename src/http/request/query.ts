@@ -35,7 +35,9 @@ export const LIFETIME_PARAMETERS = {
   },
   lease: {
     type: 'text',
-    description: 'Deletes the key when the lease with this id ends; cannot be combined with `ttl`.',
+    description:
+      'Deletes the key when the lease with this id ends; cannot be combined with `ttl`. ' +
+      'With `keep`, the key keeps the lease that it has, if any.',
   },
 } as const satisfies Parameters;
 

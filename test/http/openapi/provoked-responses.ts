@@ -12,7 +12,6 @@ import type { HttpLimits } from '../../../src/http/limits.ts';
 import { exampleTarget } from '../../../src/http/openapi/document.ts';
 import type { Route } from '../../../src/http/route-spec.ts';
 import type { RequestedLifetime } from '../../../src/kv/lifetime.ts';
-import { BOOLEAN_TYPE } from '../../../src/kv/literal-types.ts';
 import type { ChangeReport } from '../../../src/transport/membership-request.ts';
 import type { Backup } from '../../../src/replica/state/backup.ts';
 import { addToken, bearer, turnOn } from '../access/tokens.ts';
@@ -255,7 +254,7 @@ const OF_OPERATION: Readonly<Record<string, Readonly<Record<number, ResponseSetu
     200: { prepare: greeting },
     201: {},
     404: { query: '?lease=999' },
-    409: { headers: { 'Content-Type': BOOLEAN_TYPE } },
+    409: { query: '?lease=keep', prepare: (replica) => void (replica.level = 9) },
   },
   getKey: {
     200: { prepare: greeting },

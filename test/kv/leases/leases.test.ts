@@ -20,6 +20,8 @@ import {
 } from '../../../src/kv/leases/lease-records.ts';
 import type { ClientCommand, Operation } from '../../../src/kv/operation.ts';
 import { isSystemKey } from '../../../src/kv/system-records.ts';
+import type { Action } from '../../../src/kv/transactions/transaction.ts';
+import { rulesAt } from '../../../src/levels/applying-table.ts';
 import { StoreModel } from '../../harness/simulator/ghost/model/store-model.ts';
 import { applyAnnouncing } from '../announced-reads.ts';
 import { contextAt, WITHOUT_BULK_DELETES } from '../store.ts';
@@ -38,6 +40,8 @@ class Store {
   revision = 0;
   timeMs = 0;
   ballot = BALLOT;
+  /** Decides only what a fenced put does to the key of an election. */
+  level = 10;
   /** The writes of the last command. */
   writes: readonly Write[] = [];
   #commands = 0;
@@ -55,7 +59,7 @@ class Store {
       id: this.id,
       timeMs,
       ballot,
-      rules: WITHOUT_BULK_DELETES,
+      rules: { ...WITHOUT_BULK_DELETES, electedKeys: rulesAt(this.level).electedKeys },
     });
     const item = (one: string): Item | undefined => this.items.get(one);
     const scan = (range: KeyRange, limit: number) => this.scan(range).slice(0, limit);
@@ -353,6 +357,41 @@ describe('a lock', () => {
   });
 });
 
+const inBranch = (...whenMet: Action[]) => ({ type: 'transaction', guards: [], whenMet }) as const;
+
+describe('the key of an election', () => {
+  const put = { type: 'put', key: 'l', value: Uint8Array.of(2), contentType: '' } as const;
+  const plain = { ...put, prev: false };
+  const failing = [{ type: 'exists', key: 'l', operand: false }] as const;
+
+  it.each<[string, Operation, boolean, { level?: number; fence?: string; lease?: number }?]>([
+    ['a put', plain, true],
+    ['a transaction', inBranch(put), true],
+    ['a nested `else`', inBranch({ ...inBranch(), guards: failing, otherwise: [put] }), true],
+    ['a delete and a put', inBranch({ type: 'delete', key: 'l' }, put), true],
+    ['a put with a TTL', { ...plain, lifetime: { type: 'ttl', ttlMs: 5 } }, false],
+    ['a put with the fence of another lock', plain, false, { fence: 'm' }],
+    ['a put of a key that has another lease', plain, false, { lease: 2 }],
+    ['a put at level 9', plain, false, { level: 9 }],
+  ])('keeps its lease only where it should: %s', (_, operation, stays, given = {}) => {
+    const { fence: name = 'l', lease = 1, level = 10 } = given;
+    const [store, model] = [new Store(), new StoreModel(CHANGED_KEYS, LEASES)];
+    store.level = level;
+    const both = (one: Operation, fence?: Fence): void => {
+      store.do(one, fence);
+      const fenced = level >= 10 ? fence?.name : undefined;
+      model.apply(one, { ballot: BALLOT, id: store.id, timeMs: 0, fenced });
+    };
+    for (const one of ['l', 'm']) both({ type: 'lockAcquire', name: one, ttlMs: 60, waitMs: 0 });
+    both({ ...plain, lifetime: { type: 'lease', lease } });
+    both(operation, { name, fence: name === 'l' ? 1 : 2 });
+    const item = store.items.get('l');
+    expect([item?.revision, item?.lifetime?.type === 'lease']).toEqual([4, stays]);
+    expect(item).toEqual(model.itemAt('l', 4));
+    store.checkRecords();
+  });
+});
+
 type Step =
   | { readonly step: 'passes'; readonly ms: number }
   | { readonly step: 'leads' }
@@ -360,12 +399,13 @@ type Step =
   | { readonly step: 'does'; readonly operation: Operation; readonly isFenced: boolean }
   | { readonly step: 'leaves'; readonly ago: number; readonly givesBack: boolean };
 
-const key = fc.constantFrom('a', 'ab', 'b', 'c', 'd');
+const key = fc.constantFrom('a', 'ab', 'b', 'c', 'd', 'l');
 const lease = fc.integer({ min: 1, max: 6 });
 const ttlMs = fc.constantFrom(5, 20, 60);
 const request = fc.oneof(
   fc.record({ type: fc.constant('lease' as const), lease }),
   fc.record({ type: fc.constant('ttl' as const), ttlMs }),
+  fc.constant({ type: 'keptLease' } as const),
 );
 const name = fc.constantFrom('l', 'm');
 const put = {
@@ -433,7 +473,7 @@ describe('any sequence of operations', () => {
           const isStale = fence !== undefined && model.leases.fenceOf(fence.name) !== fence.fence;
           if (isStale) return assert.equal(answer.type, 'staleFence');
           const { ballot, id, timeMs } = store;
-          const meant = model.apply(operation, { ballot, id, timeMs });
+          const meant = model.apply(operation, { ballot, id, timeMs, fenced: fence?.name });
           assert.deepEqual(answer, meant.answer);
           if (answer.type === 'lockHeld' && operation.type === 'lockAcquire') {
             fences.set(operation.name, answer.fence);

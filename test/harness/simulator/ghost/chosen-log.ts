@@ -345,7 +345,8 @@ export class ChosenLog {
         subject: by?.subject,
         note,
       });
-    const at = { id, timeMs, ballot: this.#ballot, token: token?.identity };
+    const fenced = level >= 10 ? fence?.name : undefined;
+    const at = { id, timeMs, ballot: this.#ballot, token: token?.identity, fenced };
     const result = this.model.apply(operation, at);
     if (
       result.answer.type === 'leaseRenewed' &&

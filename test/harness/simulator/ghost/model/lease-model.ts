@@ -43,6 +43,8 @@ export interface ModelMoment {
   readonly id: string;
   /** The token that gets the command's leases, from level 7 on. */
   readonly token?: symbol | undefined;
+  /** The lock whose current fence the command has, from level 10 on. */
+  readonly fenced?: string | undefined;
   readonly timeMs: number;
   readonly ballot: { readonly round: number; readonly leader: number };
 }
@@ -95,8 +97,10 @@ export class LeaseModel {
   lifetimeOf(
     requested: RequestedLifetime | undefined,
     timeMs: number,
+    before?: Lifetime,
   ): Lifetime | undefined | 'gone' {
     if (requested === undefined) return undefined;
+    if (requested.type === 'keptLease') return before?.type === 'lease' ? before : undefined;
     if (requested.type === 'ttl')
       return { type: 'until', untilMs: Math.ceil(timeMs + requested.ttlMs) };
     return this.#living(requested.lease) === undefined ? 'gone' : requested;
@@ -118,6 +122,10 @@ export class LeaseModel {
 
   fenceOf(name: string): number | undefined {
     return this.#locks.get(name)?.holder?.fence;
+  }
+
+  leaseOf(name: string): number | undefined {
+    return this.#locks.get(name)?.holder?.lease;
   }
 
   ownerOf(name: string): string | undefined {

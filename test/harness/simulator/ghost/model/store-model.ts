@@ -11,7 +11,6 @@ import {
   type LeaseLimits,
   type LeaseOperation,
 } from '../../../../../src/kv/leases/lease-operations.ts';
-import type { RequestedLifetime } from '../../../../../src/kv/lifetime.ts';
 import type {
   AdminOperation,
   ClientCommand,
@@ -23,7 +22,7 @@ import type {
   Revisions,
 } from '../../../../../src/kv/operation.ts';
 import type { Quotas } from '../../../../../src/kv/quotas/quota.ts';
-import type { Transaction } from '../../../../../src/kv/transactions/transaction.ts';
+import type { PutAction, Transaction } from '../../../../../src/kv/transactions/transaction.ts';
 import { AccessModel } from './access-model.ts';
 import { LeaseModel, type ModelMoment } from './lease-model.ts';
 import { QuotaModel } from './quota-model.ts';
@@ -207,12 +206,24 @@ export class StoreModel {
     return this.#changed({ ...answer, revision: next }, []);
   }
 
-  #put(operation: Put, { timeMs }: ModelMoment): ModelResult {
+  /** A leader's key stays under the lease of its lock, unless the put names another end. */
+  #lifetimeOf({ key, lifetime }: PutAction, { fenced, timeMs }: ModelMoment, before?: Item) {
+    const held = this.#items.get(key)?.lifetime;
+    const isElected =
+      key === fenced && held?.type === 'lease' && held.lease === this.leases.leaseOf(key);
+    return this.leases.lifetimeOf(
+      lifetime ?? (isElected ? held : undefined),
+      timeMs,
+      before?.lifetime,
+    );
+  }
+
+  #put(operation: Put, at: ModelMoment): ModelResult {
     const { key, value, condition, prev } = operation;
     const before = this.#items.get(key);
     const contentType = typeAfter(before, operation, this.#typeRules(operation));
     if (!allows(condition, before)) return this.#failed(before);
-    const lifetime = this.leases.lifetimeOf(operation.lifetime, timeMs);
+    const lifetime = this.#lifetimeOf(operation, at, before);
     if (lifetime === 'gone') return this.#unchanged({ type: 'leaseGone', revision: 0 });
     if (contentType === undefined)
       return this.#unchanged({ type: 'notABoolean', revision: 0, key });
@@ -269,11 +280,10 @@ export class StoreModel {
     ]);
   }
 
-  #transaction(transaction: Transaction, { timeMs }: ModelMoment): ModelResult {
+  #transaction(transaction: Transaction, at: ModelMoment): ModelResult {
     const next = this.#revision + 1;
     const maxChangedKeys = this.#maxChangedKeys;
-    const lifetimeOf = (requested: RequestedLifetime | undefined) =>
-      this.leases.lifetimeOf(requested, timeMs);
+    const lifetimeOf = (put: PutAction, before?: Item) => this.#lifetimeOf(put, at, before);
     const types = this.#typeRules(transaction);
     const bounds = { maxChangedKeys, lifetimeOf, hasBulkDeletes: this.hasBulkDeletes, ...types };
     const outcome = modelTransaction(this.#items, transaction, next, bounds);

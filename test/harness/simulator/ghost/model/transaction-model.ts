@@ -4,7 +4,7 @@
  */
 import type { ActionResult, ListedItem, Unrevised } from '../../../../../src/kv/answer.ts';
 import type { Item } from '../../../../../src/kv/item.ts';
-import type { Lifetime, RequestedLifetime } from '../../../../../src/kv/lifetime.ts';
+import type { Lifetime } from '../../../../../src/kv/lifetime.ts';
 import type {
   Action,
   Guard,
@@ -26,7 +26,7 @@ export interface TransactionBounds {
   readonly keepsTypes?: boolean;
   readonly checksBooleans?: boolean;
   /** The lifetime that a put requests. `'gone'`: its lease has ended. */
-  readonly lifetimeOf: (requested: RequestedLifetime | undefined) => Lifetime | undefined | 'gone';
+  readonly lifetimeOf: (put: PutAction, before?: Item) => Lifetime | undefined | 'gone';
 }
 
 export interface TransactionOutcome {
@@ -194,7 +194,7 @@ class Steps {
     const before = this.items.get(key);
     const created = before === undefined;
     if (created && (keepValue || keepLifetime)) this.refusal ??= { type: 'keyAbsent', action };
-    const requested = keepLifetime ? before?.lifetime : this.#bounds.lifetimeOf(put.lifetime);
+    const requested = keepLifetime ? before?.lifetime : this.#bounds.lifetimeOf(put, before);
     if (requested === 'gone') this.refusal ??= { type: 'leaseGone', action };
     const { contentType, value } = (keepValue ? before : undefined) ?? {
       value: put.value,
