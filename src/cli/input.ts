@@ -10,17 +10,14 @@ export async function readInput(): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-/** Reads a text file, or standard input if `file` is `-` or omitted. */
-export async function readTextFile(file: string | undefined): Promise<string> {
-  if (file !== undefined && file !== '-' && file !== '/dev/stdin') {
+/** Reads a text file, or standard input if `file` is `-`. */
+export async function readTextFile(file: string): Promise<string> {
+  if (file !== '-' && file !== '/dev/stdin') {
     try {
       return decodeText(readFileSync(file));
     } catch (error) {
       throw new UsageError(messageOf(error));
     }
-  }
-  if (file === undefined && process.stdin.isTTY) {
-    throw new UsageError('a file is missing: give a FILE, or - for standard input');
   }
   return decodeText(await readInput());
 }

@@ -34,10 +34,11 @@ export function addKeyCommands(program: StrictCommand): void {
   const put = declare(
     program,
     {
-      usage: 'put KEY [VALUE|-|@FILE]',
+      usage: 'put KEY VALUE|-|@FILE',
       summary: 'write a value',
       description:
-        'The value is the argument, standard input (-), or the content of a file (@FILE).',
+        'The value is the argument, standard input (-), or the content of a file (@FILE). ' +
+        'The key keeps its lease, unless you give --lease or --ttl.',
       examples: [
         ["put greeting 'hello world'", ''],
         ['put config @app.json --type application/json', 'the content of a file'],
@@ -51,9 +52,10 @@ export function addKeyCommands(program: StrictCommand): void {
   )
     .alias('set')
     .option('--ttl <time>', 'delete the key after this time, such as 30s or 2h')
-    .option('--lease <id>', 'delete the key when this lease ends')
+    .option('--lease <id>', 'delete the key when this lease ends; "none" takes its lease away')
     .option('--type <type>', 'media type of the value; text/plain makes a typed key a string')
-    .option('--literal', 'take VALUE as it is, even if it is - or begins with @');
+    .option('--literal', 'take VALUE as it is, even if it is - or begins with @')
+    .option('--stdin', 'take standard input for the value, also after --');
   runs(withKey64(withConditions(put)), async () => (await import('./keys/put.ts')).put);
 
   const del = declare(
@@ -160,7 +162,7 @@ export function addKeyCommands(program: StrictCommand): void {
   const txn = declare(
     program,
     {
-      usage: 'txn [FILE|-]',
+      usage: 'txn FILE|-',
       summary: 'execute a transaction atomically',
       description: 'FILE has the JSON of POST /v1/txn: {"if":[...],"then":[...],"else":[...]}.',
       examples: [
@@ -168,7 +170,7 @@ export function addKeyCommands(program: StrictCommand): void {
         [`txn - <<< '{"then":[{"op":"put","key":"a","value":"1"}]}'`, ''],
       ],
     },
-    '[file]',
+    '<file>',
   );
   runs(withWriteOptions(txn), async () => (await import('./keys/transaction.ts')).transaction);
 
@@ -207,7 +209,7 @@ export function addKeyCommands(program: StrictCommand): void {
   const importing = declare(
     program,
     {
-      usage: 'import [FILE|-] | --from-etcd URL | --from-consul URL',
+      usage: 'import FILE|- | --from-etcd URL | --from-consul URL',
       summary: 'write keys from "export", etcd or Consul',
       description:
         'FILE is from "synod export", "consul kv export" or "etcdctl get -w json". Keys that differ ' +

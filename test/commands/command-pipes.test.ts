@@ -170,7 +170,7 @@ describe('standard output', () => {
 
   test('a command finishes its work and keeps its status without a reader', async () => {
     const transaction = '{"if":[{"key":"a","exists":false}],"then":[{"op":"delete","key":"a"}]}';
-    expect(await shell(`echo '${transaction}' | synod txn 2>&1 | true`)).toMatchObject({
+    expect(await shell(`echo '${transaction}' | synod txn - 2>&1 | true`)).toMatchObject({
       status: 4,
     });
   });

@@ -98,7 +98,9 @@ describe('keys', () => {
     }
     expect(await synod('get', 'dashes')).toMatchObject({ status: 3 });
     expect(await synod('put', '--literal', '--', 'dashes', '-')).toMatchObject(done);
-    expect(await withInput(Buffer.from('piped'), 'put', '--', 'dashes')).toMatchObject(done);
+    expect(await withInput(Buffer.from('piped'), 'put', '--stdin', '--', 'dashes')).toMatchObject(
+      done,
+    );
     expect(await command().output('get', 'dashes')).toBe('piped');
   });
 
@@ -122,7 +124,11 @@ describe('keys', () => {
     expect(await synod('incr', 'list/n', '5')).toEqual({ ...done, stdout: '5\n' });
     expect(await synod('incr', 'list/n', '-7')).toEqual({ ...done, stdout: '-2\n' });
     expect(
-      await withInput('\uFEFF{"then":[{"op":"put","key":"list/中/a","value":"1"}]}\r\n', 'txn'),
+      await withInput(
+        '\uFEFF{"then":[{"op":"put","key":"list/中/a","value":"1"}]}\r\n',
+        'txn',
+        '-',
+      ),
     ).toMatchObject(done);
     expect(await synod('ls', 'list/')).toEqual({ ...done, stdout: 'list/n\nlist/中/a\n' });
     expect(await synod('ls', 'list/', '--delimiter', '/')).toMatchObject({
@@ -138,7 +144,7 @@ describe('keys', () => {
       ),
     });
     const guarded = '{"if":[{"key":"list/n","value":"3"}],"then":[{"op":"delete","key":"list/n"}]}';
-    expect(await withInput(guarded, 'txn')).toEqual({
+    expect(await withInput(guarded, 'txn', '-')).toEqual({
       status: 4,
       stdout: '',
       stderr: 'synod: nothing was changed: a guard does not hold\n  {"key":"list/n","value":"3"}\n',
@@ -369,12 +375,6 @@ describe('input is never changed unnoticed', () => {
     skip(!existsSync('/proc/self/cmdline'), '/proc is missing');
     await command().output('put', 'meant\uFFFD', '\uFFFD');
     expect(await command().output('get', 'meant\uFFFD')).toBe('\uFFFD');
-  });
-
-  test('an empty standard input is written, with a warning', async () => {
-    const warned = { status: 0, stderr: expect.stringContaining('standard input was empty') };
-    expect(await synod('put', 'emptied')).toMatchObject(warned);
-    expect(await synod('put', 'emptied', '')).toMatchObject(done);
   });
 });
 

@@ -17,12 +17,12 @@ export interface ImportInput {
   close(): Promise<void>;
 }
 
-/** Opens the file, or standard input if `file` is `-` or omitted. */
+/** Opens the file, or standard input if `file` is `-`. */
 export async function openImportInput(file: string | undefined): Promise<ImportInput> {
-  if (file === undefined && process.stdin.isTTY) {
+  if (file === undefined) {
     throw new UsageError('a file is missing: give a FILE, or - for standard input');
   }
-  if (file === undefined || isStandardInput(file)) return kept(process.stdin);
+  if (isStandardInput(file)) return kept(process.stdin);
   const handle = await open(file).catch((error: NodeJS.ErrnoException) => {
     throw new UsageError(error.code === 'ENOENT' ? `there is no file ${file}` : error.message);
   });

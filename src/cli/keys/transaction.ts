@@ -14,7 +14,7 @@ import { fenceOf, type WriteOptions } from './write-options.ts';
 
 export async function transaction(call: Call<WriteOptions>): Promise<void> {
   const { args, options, session } = call;
-  const text = await readTextFile(args[0]);
+  const text = await readTextFile(args[0] ?? '');
   const wanted = parse(text);
   const startMs = performance.now();
   const fence = fenceOf(options.fence);

@@ -13,7 +13,7 @@ export interface ApplyOptions {
 }
 
 export async function apply({ args, options, session }: Call<ApplyOptions>): Promise<void> {
-  const [file = '-'] = args;
+  const [file = ''] = args;
   const { dryRun = false, wait = dryRun ? '0' : '5m' } = options;
   const { out } = session;
   const waitMs = parseWait('--wait', wait);
