@@ -80,6 +80,20 @@ export async function pause(
   cutoff.release();
 }
 
+/** Like `pause`, but does not keep the process alive. */
+export async function idle(ms: number, ...signals: readonly AbortSignal[]): Promise<void> {
+  const over = new Cutoff(...signals);
+  const timer = setTimeout(() => over.end(), Math.min(ms, LONGEST_TIMER_MS));
+  // A browser's timer is a number.
+  Object(timer).unref?.();
+  if (!over.signal.aborted)
+    await new Promise((resolve) => over.signal.addEventListener('abort', resolve));
+  clearTimeout(timer);
+  over.release();
+}
+
+export const LONGEST_TIMER_MS = 2 ** 31 - 1;
+
 /**
  * Abort callbacks by signal. Any number of requests may share a signal, but Node warns of a leak
  * above ten listeners, so each signal gets a single listener that runs all of its callbacks.

@@ -4,13 +4,14 @@ import { checkOptions, kind, type Kinds, NAME, NUMBER, TEXT } from './arguments.
 import { MAX_NOTE_BYTES, type NoteOptions } from './authorship.ts';
 import { bytesOf } from './bytes.ts';
 import { pause } from './cutoff.ts';
-import { LeaseLost, LockHeld } from './errors.ts';
+import { LeaseLost, LockHeld, SynodError } from './errors.ts';
 import { Holding, type HoldingOptions } from './holding.ts';
 import { apiDuration } from './item.ts';
 import { CALL, LEASE, TIME, WRITE } from './options.ts';
-import { type CallOptions, type Requests, TokenEnded } from './requests.ts';
+import { type CallOptions, newKey, type Request, type Requests, TokenEnded } from './requests.ts';
 import type { BufferedResponse } from './responses.ts';
-import { LEASES, LOCKS } from './routes/leases.ts';
+import type { BufferedCall } from './routes/call.ts';
+import { LEASES, type LockAcquired, LOCKS } from './routes/leases.ts';
 import type { Fence, WriteOptions } from './write.ts';
 
 export interface LeaseOptions extends CallOptions, NoteOptions {
@@ -67,14 +68,9 @@ class Held implements AsyncDisposable {
     this.#holding = holding;
   }
 
-  /** The signal, for a part of the client, which has no work that `close` must wait for. */
-  static endOf(held: Held): AbortSignal {
-    return held.#holding.signal;
-  }
-
-  /** Releases as `await using` does, for a part of the client that has a note. */
-  static dispose(held: Held, note: string | undefined): Promise<void> {
-    return held.#holding.dispose(note);
+  /** For the parts of the client that build on a lease or a lock. */
+  static holdingOf(held: Held): Holding {
+    return held.#holding;
   }
 
   /**
@@ -87,12 +83,12 @@ class Held implements AsyncDisposable {
    * await lock.release();
    */
   get signal(): AbortSignal {
-    this.#holding.markInUse();
     return this.#holding.signal;
   }
 
   /**
-   * Releases the lease or lock. Throws `LeaseLost` if it was already lost.
+   * Releases the lease or lock. Throws `LeaseLost` if it was already lost. After another error, the
+   * client keeps trying, and you may call this again.
    *
    * @example
    * const lease = await store.lease();
@@ -104,10 +100,10 @@ class Held implements AsyncDisposable {
     await this.#holding.release(releaseNote(options));
   }
 
-  /** Releases for `await using`. If no replica responds, the lease expires after `ttlMs`. */
+  /** Releases for `await using`. If no replica responds, it returns, and the client keeps trying. */
   get [Symbol.asyncDispose](): () => Promise<void> {
     // `await using` reads this where the work begins.
-    this.#holding.markInUse();
+    this.#holding.enterBlock();
     return () => this.#holding.dispose();
   }
 }
@@ -167,13 +163,28 @@ export function defaultGraceMs(ttlMs: number): number {
   return Math.min(ttlMs / 2, LONGEST_GRACE_MS);
 }
 
+/** How what a request has granted is renewed and released. */
+type Terms = Omit<HoldingOptions, 'sentAtMs'>;
+
+interface Wish<Granted> {
+  readonly request: BufferedCall<Granted>;
+  readonly termsOf: (granted: Granted) => Terms;
+  /** Set if the client has a place in the lock's queue even if this request never arrives. */
+  readonly isQueued?: boolean;
+}
+
 export async function grantLease(requests: Requests, options: GrantOptions): Promise<Lease> {
-  const { ttlMs = TTL_MS } = options;
-  const grant = LEASES.grant(apiDuration(ttlMs), options);
-  const response = await requests.ask({ endsFirst: true, ...grant });
-  const { id: lease } = grant.parse(response);
-  const terms = { lease, keepAlive: LEASES.keepAlive(lease), release: LEASES.revoke(lease), ttlMs };
-  return new Lease(new Holding(requests, await confirm(requests, terms, response, options)));
+  const { id: chosen, ttlMs = TTL_MS } = options;
+  const request = LEASES.grant(apiDuration(ttlMs), options);
+  const termsOf = ({ id }: { readonly id: string }): Terms => ({
+    lease: id,
+    keepAlive: LEASES.keepAlive(id),
+    release: LEASES.revoke(id),
+    ttlMs,
+    mayBeReused: chosen !== undefined,
+  });
+  const { holding } = await requests.debts.during(obtain(requests, { request, termsOf }));
+  return new Lease(holding);
 }
 
 /**
@@ -181,11 +192,15 @@ export async function grantLease(requests: Requests, options: GrantOptions): Pro
  * to keep its place among the waiters. When time runs out, a final non-waiting request gives up
  * that place.
  */
-export async function acquireLock(
+export function acquireLock(
   requests: Requests,
   name: string,
   options: LockOptions,
 ): Promise<Acquired> {
+  return requests.debts.during(pollLock(requests, name, options));
+}
+
+async function pollLock(requests: Requests, name: string, options: LockOptions): Promise<Acquired> {
   const { ttlMs = TTL_MS, waitMs = Number.POSITIVE_INFINITY } = options;
   const untilMs = performance.now() + waitMs;
   let ticket: string | undefined;
@@ -202,7 +217,7 @@ export async function acquireLock(
       else if (performance.now() >= untilMs) throw error;
     }
     const pauseMs = Math.min(beganMs + AGAIN_MS, untilMs) - performance.now();
-    if (pauseMs > 0) await pause(pauseMs, options.signal);
+    if (pauseMs > 0) await pause(pauseMs, options.signal, requests.closing);
   }
 }
 
@@ -221,20 +236,56 @@ async function acquireOnce(
   const waitMs = Math.ceil(Math.min(options.waitMs, WAIT_MS));
   const call = { note, process, signal, stayQueued: true, ticket, timeoutMs, waitMs };
   const acquire = LOCKS.acquire(name, apiDuration(ttlMs + graceMs), call);
-  const response = await requests.ask({ endsFirst: true, outlivesToken: true, ...acquire });
-  const { fence: number, lease } = acquire.parse(response);
-  const fence = { name, number };
-  const terms = {
+  const termsOf = ({ fence: number, lease }: LockAcquired): Terms => ({
     lease,
-    keepAlive: LOCKS.keepAlive(fence),
-    release: LOCKS.release(fence),
+    keepAlive: LOCKS.keepAlive({ name, number }),
+    release: LOCKS.release({ name, number }),
     ttlMs,
     graceMs,
-  };
-  return {
-    fence,
-    holding: new Holding(requests, await confirm(requests, terms, response, options)),
-  };
+  });
+  const request = { outlivesToken: true, ...acquire };
+  const wish = { request, termsOf, isQueued: ticket !== undefined };
+  const { granted, holding } = await obtain(requests, wish);
+  return { fence: { name, number: granted.fence }, holding };
+}
+
+/** Asks for a lease or a lock. If the call fails, whatever it may have got is given back. */
+async function obtain<Granted>(
+  requests: Requests,
+  wish: Wish<Granted>,
+): Promise<{ readonly granted: Granted; readonly holding: Holding }> {
+  // A caller with an idempotency key of its own can ask again, and wants the same lease then.
+  const isOurs = wish.request.idempotencyKey === true;
+  const request = isOurs ? { ...wish.request, idempotencyKey: newKey() } : wish.request;
+  let terms: Terms | undefined;
+  try {
+    const response = await requests.ask({ endsFirst: true, ...request });
+    const granted = request.parse(response);
+    terms = wish.termsOf(granted);
+    const confirmed = await confirm(requests, terms, response, request);
+    return { granted, holding: new Holding(requests, confirmed) };
+  } catch (error) {
+    const isDecided =
+      error instanceof LockHeld || error instanceof LeaseLost || error instanceof TokenEnded;
+    const isUnknown = error instanceof SynodError && error.outcome === 'unknown';
+    if (isOurs && !isDecided && (isUnknown || terms !== undefined || wish.isQueued === true)) {
+      requests.debts.pay(async (timeoutMs) => {
+        const untilMs = performance.now() + timeoutMs;
+        terms ??= wish.termsOf(request.parse(await requests.ask(repeated(request, timeoutMs))));
+        await requests.ask({ ...terms.release, timeoutMs: untilMs - performance.now() });
+      });
+    }
+    throw error;
+  }
+}
+
+/**
+ * The same request, to learn its outcome by its idempotency key. If the first has not arrived yet,
+ * this one takes its place. It leaves a lock's queue at once.
+ */
+function repeated(request: Request, timeoutMs: number): Request {
+  const headers = { ...request.headers, prefer: 'wait=0' };
+  return { ...request, headers, timeoutMs, signal: undefined, waitMs: undefined };
 }
 
 /**
@@ -243,7 +294,7 @@ async function acquireOnce(
  */
 async function confirm(
   requests: Requests,
-  holding: Omit<HoldingOptions, 'sentAtMs'>,
+  holding: Terms,
   response: BufferedResponse,
   { signal, timeoutMs }: CallOptions,
 ): Promise<HoldingOptions> {
@@ -256,6 +307,7 @@ async function confirm(
     signal,
     timeoutMs,
     isContinued: true,
+    endsFirst: true,
   });
   return { ...holding, sentAtMs: renewed.sentAtMs };
 }

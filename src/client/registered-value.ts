@@ -1,6 +1,6 @@
 /** The value that a registration keeps under its key, and the calls of `set` that wait for it. */
 import { bytesOf, toBase64 } from './bytes.ts';
-import { pause } from './cutoff.ts';
+import { LONGEST_TIMER_MS, pause } from './cutoff.ts';
 import { Aborted, NotAllowed, SynodError, UnknownOutcome } from './errors.ts';
 import type { Item } from './item.ts';
 
@@ -11,8 +11,6 @@ export interface Content {
   /** Counts the calls of `set` up to the one that gave this content. */
   readonly serial: number;
 }
-
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 export class RegisteredValue {
   /** Why the last attempt to write it failed, if that may pass. */

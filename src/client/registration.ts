@@ -1,7 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 /**
- * A key that exists while its process lives. One loop reads the key, writes it if it is free or
- * has an outdated value, and otherwise waits for a change. The key's lease tells whose it is, so the
+ * A key that exists while its process lives. One loop reads the key, writes it if it is free,
+ * overwritten or outdated, and otherwise waits for a change. The key's lease tells whose it is, so the
  * next read settles a write with an unknown outcome. Only this loop writes: always with the lease,
  * and conditional on what was read.
  */
@@ -9,6 +9,7 @@ import { checkOptions, FUNCTION, type Kinds, NUMBER, TEXT } from './arguments.ts
 import type { NoteOptions } from './authorship.ts';
 import { asError, notify } from './callbacks.ts';
 import { Cutoff, pause } from './cutoff.ts';
+import { RELEASE_MS } from './debts.ts';
 import { durationMs } from './duration.ts';
 import {
   ConditionFailed,
@@ -18,13 +19,12 @@ import {
   SynodError,
   Unavailable,
 } from './errors.ts';
-import { RELEASE_MS } from './holding.ts';
-import { Item } from './item.ts';
-import { objectOf } from './json.ts';
+import type { Item } from './item.ts';
+import { type KeyRead, readKey } from './key-read.ts';
 import { KeySpace } from './key-space.ts';
 import { CHECKED_NOTE, grantLease, Lease, type LeaseOptions, releaseNote } from './lease.ts';
 import { type Key, Keyed, keyField } from './names.ts';
-import { CALL, FLAG, type ConditionOptions, TIME } from './options.ts';
+import { CALL, FLAG, TIME } from './options.ts';
 import { type Content, hasBody, RegisteredValue } from './registered-value.ts';
 import { type CallOptions, type Requests, throwIfEnded } from './requests.ts';
 import { KV } from './routes/kv.ts';
@@ -64,9 +64,10 @@ interface Sent {
   readonly content: Content;
 }
 
-interface Found {
-  readonly item: Item | undefined;
-  readonly revision: number;
+/** Which key was last known to be under our lease, and since when. */
+type Claim = Pick<Item, 'createRevision' | 'revision' | 'lease'>;
+
+interface Found extends KeyRead {
   /** How long until `takeOver` applies to the key, unless its lease is renewed. */
   readonly takeOverInMs?: number | undefined;
 }
@@ -93,7 +94,7 @@ const ABANDONED = 1 / 3;
 const REREAD_MS = 60_000;
 const REMEMBERED_WRITES = 16;
 
-/** Each client's registrations by key: the open ones, and failed ones that may have left the key. */
+/** Each client's registrations by key: the open ones, and ended ones that may have left the key. */
 const registrationsOf = new WeakMap<Requests, Map<string, Registration>>();
 
 export class Registration<Value = unknown> implements AsyncDisposable {
@@ -105,6 +106,9 @@ export class Registration<Value = unknown> implements AsyncDisposable {
   #lease: Lease | undefined;
   /** The key as it was last seen under this registration's lease. */
   #own: Item | undefined;
+  #claimed: Claim | undefined;
+  /** The other lease from which the key was last taken back. */
+  #rival: string | undefined;
   #sent: readonly Sent[] = [];
   /** Aborts when `set` has work for the loop. */
   #idle = new AbortController();
@@ -114,6 +118,7 @@ export class Registration<Value = unknown> implements AsyncDisposable {
   #error: Error | undefined;
   #kept: Promise<void> | undefined;
   #released: Promise<void> | undefined;
+  #isOwed = false;
 
   static async open<Value>(
     requests: Requests,
@@ -126,18 +131,22 @@ export class Registration<Value = unknown> implements AsyncDisposable {
     registrationsOf.set(requests, known);
     const id = keyId(entry.key);
     const earlier = known.get(id);
-    if (earlier !== undefined && earlier.#kept === undefined) {
-      registration.#sent = earlier.#sent;
+    if (earlier !== undefined && earlier.#life.signal.aborted) {
+      // The key that it has left is now ours to take over, or to remove.
+      [registration.#sent, earlier.#sent] = [earlier.#sent, []];
+      [registration.#own, earlier.#own] = [earlier.#own, undefined];
+      [registration.#claimed, earlier.#claimed] = [earlier.#claimed, undefined];
       known.delete(id);
     }
     try {
       registration.#kept = registration.#keep(await registration.#claim());
       known.set(id, registration);
+      registration.#endWithClient();
       return registration;
     } catch (error) {
       // Not awaited: without a cluster, that would add to the call's timeout.
-      void registration.release();
-      if (registration.#sent.length > 0 && !known.has(id)) known.set(id, registration);
+      void registration[Symbol.asyncDispose]();
+      if (!known.has(id)) known.set(id, registration);
       throw error;
     }
   }
@@ -145,25 +154,10 @@ export class Registration<Value = unknown> implements AsyncDisposable {
   /** Throws if the client has registered this key, which without a lease would stay for ever. */
   static refuseOrphan(requests: Requests, key: Key): void {
     const registration = registrationsOf.get(requests)?.get(keyId(key));
-    if (registration === undefined || registration.#kept === undefined) return;
+    if (registration === undefined || registration.#life.signal.aborted) return;
     const detail =
       'this registered key is lost, and `update` would write it without a lease: call `set` on the registration';
     throw new LeaseLost({ code: 'key_deleted', detail, ...REFUSED });
-  }
-
-  /** Removes the key that a released registration has left in an outage, however long that lasts. */
-  static async removeLeftKey(released: Registration, signal: AbortSignal): Promise<void> {
-    const [requests, call] = [released.#requests, { signal, timeoutMs: RELEASE_MS }];
-    while (!signal.aborted) {
-      try {
-        const { item } = await read(requests, released.#entry.key, call);
-        if (item?.lease !== undefined && released.#isLeftByUs(item))
-          await requests.ask(LEASES.revoke(item.lease, call));
-        return;
-      } catch (error) {
-        await pause(isPassing(error) ? AGAIN_MS : FAILED_MS, signal);
-      }
-    }
   }
 
   private constructor(
@@ -220,7 +214,8 @@ export class Registration<Value = unknown> implements AsyncDisposable {
   }
 
   /**
-   * Deletes the key if it is still ours. If no replica responds, it expires after `ttlMs`.
+   * Deletes the key if it is still ours. Throws if that is not confirmed within 2.5 s. The client
+   * then keeps trying, and you may call this again.
    *
    * @example
    * const me = await store.register('api/7', '10.0.0.7:80');
@@ -229,25 +224,58 @@ export class Registration<Value = unknown> implements AsyncDisposable {
    */
   async release(options: NoteOptions = {}): Promise<void> {
     const note = releaseNote(options);
-    await (this.#released ??= this.#release(note));
+    await (this.#released ??= this.#requests.debts.during(this.#release(note)));
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.release();
+  /** Releases for `await using`. If that fails, it returns, and the client keeps trying. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.release().catch(() => undefined);
+  }
+
+  #endWithClient(): void {
+    this.#life.signal.addEventListener('abort', () => {
+      if (this.#requests.isClosed) void this[Symbol.asyncDispose]();
+    });
   }
 
   async #release(note: string | undefined): Promise<void> {
     this.#life.end();
-    const [known, id] = [registrationsOf.get(this.#requests), keyId(this.#entry.key)];
-    if (known?.get(id) === this) known.delete(id);
-    await this.#kept;
-    const former = this.#own?.lease === this.#lease?.id ? undefined : this.#own?.lease;
-    await Promise.allSettled([
-      this.#lease && Lease.dispose(this.#lease, note),
-      former === undefined
-        ? undefined
-        : this.#requests.ask(LEASES.revoke(former, { note, timeoutMs: RELEASE_MS })),
-    ]);
+    const stopRenewing = () => this.#lease && Lease.holdingOf(this.#lease).abandon();
+    // The loop may still get a lease while it ends.
+    await Promise.all([stopRenewing(), this.#kept?.then(stopRenewing)]);
+    try {
+      await this.#remove(note, RELEASE_MS);
+    } catch (error) {
+      this.#released = undefined;
+      if (!this.#isOwed) this.#requests.debts.payLater((ms) => this.#remove(note, ms));
+      this.#isOwed = true;
+      throw error;
+    }
+  }
+
+  /** Revokes the lease. The key may also be under one that we have lost, or overwritten. */
+  async #remove(note: string | undefined, limitMs: number): Promise<void> {
+    const [requests, { key }] = [this.#requests, this.#entry];
+    const untilMs = performance.now() + limitMs;
+    const call = (): CallOptions => ({ timeoutMs: Math.max(1, untilMs - performance.now()) });
+    const revoke = (lease: string) =>
+      requests.ask(LEASES.revoke(lease, { note, ...call() })).catch((error: unknown) => {
+        if (!(error instanceof LeaseLost)) throw error;
+      });
+    if (this.#lease !== undefined) await revoke(this.#lease.id);
+    this.#lease = undefined;
+    while (this.#sent.length > 0 || this.#claimed !== undefined) {
+      const { item } = await readKey(requests, key, call());
+      if (item?.lease !== undefined && this.#isLeftByUs(item)) await revoke(item.lease);
+      if (item === undefined || !this.#isOverwritten(item)) break;
+      await requests
+        .ask(KV.delete(key, { ifRevision: item.revision, note, ...call() }))
+        .catch((error: unknown) => {
+          if (!(error instanceof ConditionFailed)) throw error;
+        });
+    }
+    const known = registrationsOf.get(requests);
+    if (known?.get(keyId(key)) === this) known.delete(keyId(key));
   }
 
   async #claim(): Promise<Found> {
@@ -307,10 +335,10 @@ export class Registration<Value = unknown> implements AsyncDisposable {
       if (this.#needsWrite(found)) {
         const lease = this.#lease ?? (await this.#grant(call));
         content = this.#value.latest;
-        await this.#write(content, lease, { ifRevision: found.item?.revision, ...call });
+        await this.#write(content, lease, found.item, call);
         found = await this.#read(call);
       }
-      if (found.item !== undefined && this.#own === undefined)
+      if (found.item !== undefined && this.#own === undefined && !this.#needsWrite(found))
         this.#value.refused(content, notOurs(found.item));
       return found;
     } catch (error) {
@@ -322,12 +350,16 @@ export class Registration<Value = unknown> implements AsyncDisposable {
 
   /** A lease that we have lost may outlive an outage. Its key is taken over without a gap. */
   #needsWrite({ item, takeOverInMs }: Found): boolean {
-    if (item === undefined || takeOverInMs === 0) return true;
+    if (item === undefined || takeOverInMs === 0 || this.#isOverwritten(item)) return true;
     return this.#own !== undefined && !(this.#isRegistered && this.#value.isIn(item));
   }
 
   async #read(call: CallOptions): Promise<Found> {
-    const found = await read(this.#requests, this.#entry.key, call);
+    const ending = new Cutoff(call.signal, this.#requests.closing);
+    const found = await readKey(this.#requests, this.#entry.key, {
+      ...call,
+      signal: ending.signal,
+    }).finally(() => ending.release());
     const { item, revision } = found;
     this.#see(item);
     const mayTakeOver = String(this.#options.takeOver) === 'true' && this.#own === undefined;
@@ -339,11 +371,24 @@ export class Registration<Value = unknown> implements AsyncDisposable {
   #see(item: Item | undefined): void {
     const isHeld = item?.lease !== undefined && item.lease === this.#lease?.id;
     this.#own = item !== undefined && (isHeld || this.#isLeftByUs(item)) ? item : undefined;
-    if (this.#own === undefined) return this.#lose(notOurs(item));
+    if (this.#own === undefined)
+      return this.#lose(item && this.#isOverwritten(item) ? overwritten(item) : notOurs(item));
+    this.#claimed = this.#own;
     this.#value.adopt(this.#own);
     if (!isHeld) return;
     this.#sent = [];
     this.#regain();
+  }
+
+  /**
+   * Whether our key has lost our lease to a put. Another lease may be that of a successor who has
+   * taken over. So it is contested only once, and only while ours has lasted.
+   */
+  #isOverwritten({ createRevision, lease, revision }: Item): boolean {
+    const claimed = this.#claimed;
+    if (createRevision !== claimed?.createRevision || revision <= claimed.revision) return false;
+    if (lease === undefined) return true;
+    return lease !== claimed.lease && lease !== this.#rival && claimed.lease === this.#lease?.id;
   }
 
   /** The lease alone does not tell: a new cluster at the same addresses issues the same ids again. */
@@ -355,12 +400,30 @@ export class Registration<Value = unknown> implements AsyncDisposable {
     return item.version > own.version || (item.revision === own.revision && item.text === own.text);
   }
 
-  async #write(content: Content, lease: Lease, call: ConditionOptions): Promise<void> {
+  async #write(
+    content: Content,
+    lease: Lease,
+    over: Item | undefined,
+    call: CallOptions,
+  ): Promise<void> {
     const { body, contentType, note } = content;
     this.#sent = [...this.#sent, { content, lease: lease.id }].slice(-REMEMBERED_WRITES);
     try {
-      const put = KV.put(this.#entry.key, body, { contentType, lease: lease.id, note, ...call });
-      this.#value.written(content, (await this.#requests.ask(put)).revision);
+      const options = {
+        contentType,
+        lease: lease.id,
+        note,
+        ifRevision: over?.revision ?? 0,
+        ...call,
+      };
+      const { revision } = await this.#requests.ask(KV.put(this.#entry.key, body, options));
+      if (over?.lease !== undefined && this.#isOverwritten(over)) this.#rival = over.lease;
+      this.#claimed = {
+        createRevision: over?.createRevision ?? revision,
+        revision,
+        lease: lease.id,
+      };
+      this.#value.written(content, revision);
     } catch (error) {
       if (error instanceof LeaseLost) this.#drop(lease, error);
       else if (!(error instanceof ConditionFailed)) throw error;
@@ -372,7 +435,7 @@ export class Registration<Value = unknown> implements AsyncDisposable {
       ttlMs: this.#options.ttlMs ?? TTL_MS,
       ...call,
     });
-    const ended = Lease.endOf(lease);
+    const ended = lease.signal;
     ended.addEventListener('abort', () => this.#drop(lease, asError(ended.reason)));
     this.#lease = lease;
     return lease;
@@ -381,15 +444,15 @@ export class Registration<Value = unknown> implements AsyncDisposable {
   #drop(lease: Lease, error: Error): void {
     if (this.#lease !== lease || this.#life.signal.aborted) return;
     this.#lease = undefined;
-    // Makes the client forget the lease. This rejects, because the lease is lost.
-    lease.release().catch(() => undefined);
+    // It is not revoked: if it has outlived an outage, the key moves to the next lease without a gap.
+    void Lease.holdingOf(lease).abandon();
     this.#lose(error);
   }
 
   /** Waits until the key changes, the lease is lost, or the time is over. */
   async #untilChange(found: Found, limitMs: number, signal?: AbortSignal): Promise<void> {
     if (this.#needsWrite(found)) return;
-    const wait = new Cutoff(this.#life.signal, this.#lease && Lease.endOf(this.#lease), signal);
+    const wait = new Cutoff(this.#life.signal, this.#lease?.signal, signal);
     wait.limit(Math.min(limitMs, found.takeOverInMs ?? Infinity, REREAD_MS));
     const options = { key: this.#entry.key, since: found.revision, signal: wait.signal };
     try {
@@ -419,18 +482,6 @@ export class Registration<Value = unknown> implements AsyncDisposable {
     this.#isRegistered = true;
     this.#error = undefined;
     if (this.#kept !== undefined) notify(this.#options.onRestored);
-  }
-}
-
-async function read(requests: Requests, key: Key, call: CallOptions): Promise<Found> {
-  try {
-    const request = KV.get(key, { consistency: 'linearizable', ...call });
-    const response = await requests.ask({ endsFirst: true, ...request });
-    return { item: new Item(objectOf(response.json())), revision: response.revision };
-  } catch (error) {
-    const isAbsent = error instanceof SynodError && error.code === 'key_not_found';
-    if (!isAbsent || error.revision === undefined) throw error;
-    return { item: undefined, revision: error.revision };
   }
 }
 
@@ -466,6 +517,16 @@ function neverHeld(cause: unknown): Unavailable {
     outcome: 'not_applied',
     retryable: true,
     cause,
+  });
+}
+
+function overwritten({ key, revision }: Item): ConditionFailed {
+  const detail = `"${key}" was overwritten at revision ${revision}, and is being restored`;
+  return new ConditionFailed({
+    code: 'key_taken',
+    detail,
+    problem: { current: revision },
+    ...REFUSED,
   });
 }
 

@@ -7,6 +7,7 @@
 import { type Failed, failureOf, refusalOf, unsent } from './attempt.ts';
 import { Causes } from './cause.ts';
 import { Cutoff, pause } from './cutoff.ts';
+import { Debts } from './debts.ts';
 import { Endpoints } from './endpoints.ts';
 import { Aborted, errorOf, type Outcome } from './errors.ts';
 import type { Key } from './names.ts';
@@ -153,6 +154,7 @@ export class Requests {
   readonly #options: RequestsOptions;
   readonly #closing = new AbortController();
   readonly #closed = new AbortController();
+  readonly debts = new Debts(this.#closed.signal);
   /** End of the grace period for a rejected token. `undefined` while the token is accepted. */
   #graceEndsMs: number | undefined = 0;
   /** Held leases and locks, indexed so that a release request can be matched to its holder. */
@@ -202,6 +204,7 @@ export class Requests {
     this.#closing.abort(reason);
     for (const holder of holders) holder.notify('client_closed');
     await Promise.allSettled(holders.map((holder) => holder.close()));
+    await this.debts.untilTried();
     this.#closed.abort(reason);
     this.#options.close?.();
   }
@@ -391,7 +394,7 @@ function withKey(request: Request): Request {
 }
 
 /** Generates an idempotency key. Avoids `crypto.randomUUID`, which plain HTTP pages lack. */
-function newKey(): string {
+export function newKey(): string {
   const bytes = crypto.getRandomValues(new Uint8Array(KEY_BYTES));
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 }

@@ -12,7 +12,8 @@ import {
   TEXT,
   VALUE,
 } from './arguments.ts';
-import { ConditionFailed, LeaseLost, SynodError } from './errors.ts';
+import { ElectedKey } from './elected-key.ts';
+import { Aborted, ConditionFailed, LeaseLost, SynodError } from './errors.ts';
 import {
   apiDuration,
   deletedItemsIn,
@@ -387,7 +388,8 @@ export class Store {
     options: WriteOptions = {},
   ): Promise<TransactionDone> {
     checkOptions('transaction', options, WRITE);
-    const json = await this.#write(KV.txn(transactionJson(transaction, this.#space), options));
+    const text = transactionJson(transaction, this.#space, this.#requests.elections);
+    const json = await this.#write(KV.txn(text, options));
     return transactionDone(transaction, json);
   }
 
@@ -425,8 +427,8 @@ export class Store {
   }
 
   /**
-   * Writes a key that exists while this process lives, and writes it again if it is lost. Never
-   * overwrites somebody else's key.
+   * Writes a key that exists while this process lives, and writes it again if it is lost or
+   * overwritten. Never replaces a key that somebody else has created.
    *
    * @example
    * await using me = await store.register('api/7', '10.0.0.7:80', { onLost: console.warn });
@@ -507,8 +509,8 @@ export class Store {
 
   /**
    * Waits until this client is elected. The winner holds the lock `name` and publishes `value`
-   * under the key `name`, until it calls `release` or its lease expires. Throws `ConditionFailed`
-   * if somebody else's key has that name.
+   * under the key `name`, until it calls `release` or its lease expires. It restores the key if
+   * somebody deletes or overwrites it. Throws `ConditionFailed` if another key has that name.
    *
    * @example
    * await using leadership = await store.elect('scheduler', 'anna');
@@ -527,11 +529,16 @@ export class Store {
       const { note, signal, timeoutMs } = options;
       try {
         // A predecessor's key has ended with its lock, so a key that exists is somebody else's.
-        await this.put(name, value, { fence, lease, ifAbsent: true, note, signal, timeoutMs });
-        this.#requests.elections.set(this.#space.key(name), lease);
+        const put = { fence, lease, ifAbsent: true, note, signal, timeoutMs };
+        const { revision } = await this.put(name, value, put);
+        const election = { fence, lease, note, revision, value: copyOf('elect', value) };
+        ElectedKey.keep(this.#requests, lock, election);
         return lock;
       } catch (error) {
-        await lock.release().catch(() => undefined);
+        const released = Lock.holdingOf(lock)
+          .dispose()
+          .catch(() => undefined);
+        if (!(error instanceof Aborted)) await released;
         if (error instanceof ConditionFailed) throw keyTaken(name, error);
         if (!(error instanceof LeaseLost)) throw error;
       }

@@ -196,28 +196,41 @@ const ACTIONS: Readonly<Record<Action['op'], Kinds>> = {
 };
 const OP = oneOf(...Object.keys(ACTIONS));
 
-export function transactionJson(transaction: Transaction, space = new KeySpace()): string {
+/** The keys of the elections that a client has won, with their leases. */
+type Elections = ReadonlyMap<Key, string>;
+
+export function transactionJson(
+  transaction: Transaction,
+  space = new KeySpace(),
+  elections: Elections = new Map(),
+): string {
   checkOptions('transaction', transaction, { ...BRANCHES, op: oneOf('txn') }, 'field');
-  return JSON.stringify(branchesJson(transaction, 'transaction: ', space));
+  return JSON.stringify(branchesJson(transaction, 'transaction: ', { space, elections }));
+}
+
+interface Scope {
+  readonly space: KeySpace;
+  readonly elections: Elections;
 }
 
 /** Validates a transaction and converts it to JSON. `where` is the prefix for error messages. */
-function branchesJson(transaction: Transaction, where: string, space: KeySpace): JsonObject {
+function branchesJson(transaction: Transaction, where: string, scope: Scope): JsonObject {
   check(`${where}then`, transaction.then, LIST);
   const actions = (name: 'then' | 'else') =>
-    transaction[name]?.map((action, at) => actionJson(action, `${where}${name}[${at}]`, space));
+    transaction[name]?.map((action, at) => actionJson(action, `${where}${name}[${at}]`, scope));
   const guards = transaction.if?.map((guard, at) => {
     checkOptions(`${where}if[${at}]`, guard, GUARD, 'field');
-    return partJson(space.part(guard));
+    return partJson(scope.space.part(guard));
   });
   // oxlint-disable-next-line no-thenable -- `then` is a field of the transaction API
   return { if: guards, then: actions('then'), else: actions('else') };
 }
 
-function actionJson(action: Action, where: string, space: KeySpace): JsonObject {
+function actionJson(action: Action, where: string, scope: Scope): JsonObject {
+  const { elections, space } = scope;
   check(`${where}.op`, action?.op, OP);
   checkOptions(where, action, { op: OP, ...ACTIONS[action.op] }, 'field');
-  if (action.op === 'txn') return { op: 'txn', ...branchesJson(action, `${where}.`, space) };
+  if (action.op === 'txn') return { op: 'txn', ...branchesJson(action, `${where}.`, scope) };
   if (action.op === 'put' && !('keepValue' in action))
     check(`${where}: value`, action.value, VALUE);
   if (
@@ -229,6 +242,9 @@ function actionJson(action: Action, where: string, space: KeySpace): JsonObject 
     throw new TypeError(`${where}: give either ttlMs or ttl`);
   }
   const json = partJson(space.part(action));
+  // Off its lease, the key of an election would outlive its leader, and block the next.
+  if (action.op === 'put' && (json['lease'] ?? json['ttl'] ?? action.keepLifetime) === undefined)
+    return elections.size === 0 ? json : { ...json, lease: elections.get(space.key(action.key)) };
   if (action.op !== 'deletePrefix' && action.op !== 'deleteRange') return json;
   checkBounds(where, action);
   return { ...json, all: space.confirmAll(where, action, action.all) };

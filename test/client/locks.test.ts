@@ -1,10 +1,10 @@
+/* oxlint-disable no-thenable -- `then` is a field of the transaction API */
 import { once } from 'node:events';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { connect, LeaseLost, LockHeld } from '../../src/client/client.ts';
 import { startHttp } from '../http/http-fixture.ts';
-import { until } from '../support/until.ts';
-import { useSteppedClock } from '../support/fake-clock.ts';
+import { eventually, until } from '../support/until.ts';
+import { useFakeClock, useSteppedClock } from '../support/fake-clock.ts';
 import { startStore } from './store.ts';
 
 test('a lock has one holder, and its fence guards writes', async () => {
@@ -123,7 +123,7 @@ test('`close` tells the work under a lock, and keeps the lock until that has end
 });
 
 test.each(['lock', 'elect', 'lease'] as const)(
-  '`close` keeps what `%s` returned until its holder has stopped',
+  '`close` tells the holder of what `%s` returned, and releases it at once',
   async (call) => {
     const { store, url } = await startStore();
     await using other = connect(url);
@@ -134,13 +134,11 @@ test.each(['lock', 'elect', 'lease'] as const)(
     }[call]();
     await store.put('work', '', { lease: 'id' in held ? held.id : held.lease });
     const told = once(held.signal, 'abort');
-    const closed = store.close();
-    await told;
-    expect(await Promise.race([closed, sleep(200, 'waiting')])).toBe('waiting');
-    expect(await other.count('work')).toBe(1);
-    await held.release();
-    expect(await Promise.race([closed, sleep(2_000, 'waiting')])).toBeUndefined();
-    expect(await other.count('work')).toBe(0);
+    // No timer fires from here on.
+    useFakeClock();
+    await Promise.all([store.close(), told]);
+    vi.useRealTimers();
+    expect(await other.count()).toBe(0);
   },
 );
 
@@ -168,9 +166,11 @@ test('a leader that changes its value keeps the key on its lease', async () => {
   for (const write of [
     () => team.put('leader', 'busy', { fence }),
     () => store.putJson('team/leader', { busy: false }),
+    () => team.transaction({ then: [{ op: 'put', key: 'leader', value: 'ready' }] }),
+    () => store.kv.txn({ then: [{ op: 'put', key: 'team/leader', value: 'raw' }] }, { fence }),
   ]) {
-    await write();
-    expect((await team.get('leader'))?.lease).toBe(lease);
+    const { revision } = await write();
+    expect((await team.get('leader', { revision }))?.lease).toBe(lease);
   }
   await team.put('other', '', { fence });
   await anna.release();
@@ -244,8 +244,10 @@ test.each(['resigns', 'disappears'])(
     useSteppedClock();
     const { store, url } = await startStore();
     await using other = connect(url);
-    const anna = await store.elect('leader', 'anna', { ttlMs: 1_500 });
-    await store.kv.put('leader', 'anna, busy', { fence: anna.fence });
+    // Unlike `elect`, a plain lock does not take its key back.
+    const anna = await store.lock('leader', { ttlMs: 1_500 });
+    await store.put('leader', 'anna', { lease: anna.lease });
+    await store.put('leader', 'anna, busy');
     const observed = other.observe('leader');
     expect((await observed.next()).value?.text).toBe('anna, busy');
     const told = once(anna.signal, 'abort');
@@ -260,9 +262,15 @@ test.each(['resigns', 'disappears'])(
 );
 
 test('an election neither replaces nor deletes the key of somebody else', async () => {
-  const { store } = await startStore();
-  const anna = await store.elect('leader', 'anna');
-  await store.kv.put('leader', 'precious');
+  const { store, url } = await startStore();
+  // This leader cannot read, so it does not restore its key between the delete and the put.
+  await using blind = connect(url, {
+    fetch: (target, init) =>
+      init.method === 'GET' ? Promise.reject(new Error('cut')) : fetch(target, init),
+  });
+  const anna = await blind.elect('leader', 'anna');
+  await store.delete('leader');
+  await store.put('leader', 'precious');
   await anna.release();
   await store.register('taken', 'precious');
   for (const name of ['leader', 'taken']) {
@@ -281,4 +289,29 @@ test('a put with the fence of an election keeps only its own key under the lease
     lease,
     undefined,
   ]);
+});
+
+test('a leader takes its key back, with the value that was last put under its lease', async () => {
+  const { store } = await startStore();
+  const { lease } = await store.namespace('shop/').elect('leader', 'anna');
+  const { id: other } = await store.lease();
+  await store.put('shop/leader', 'anna, ready');
+  for (const disturb of [
+    () => store.kv.put('shop/leader', 'by hand'),
+    () => store.delete('shop/leader'),
+    () => store.kv.put('shop/leader', 'by hand', { lease: other }),
+  ]) {
+    await disturb();
+    await eventually(async () => (await store.get('shop/leader'))?.lease === lease);
+    expect((await store.get('shop/leader'))?.text).toBe('anna, ready');
+  }
+});
+
+test('a key that is overwritten just before its leader resigns blocks no election', async () => {
+  const { store } = await startStore();
+  const anna = await store.elect('leader', 'anna');
+  await store.kv.put('leader', 'by hand');
+  await anna.release();
+  await store.elect('leader', 'berta');
+  expect((await store.get('leader'))?.text).toBe('berta');
 });

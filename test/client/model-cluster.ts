@@ -1,4 +1,4 @@
-/** A model of a cluster behind a lossy network, with the routes that mirrors and registrations use. */
+/** A model of a cluster behind a lossy network, with the routes that mirrors, registrations and locks use. */
 import { fetchOf, type PlainRequest, type PlainResponse } from '../../src/client/transport.ts';
 import type { Random } from '../harness/simulator/random.ts';
 
@@ -36,7 +36,8 @@ const ITEM = { contentType: 'text/plain', createRevision: 1, version: 1 };
 export class ModelCluster {
   readonly versions: Version[] = [];
   readonly leases = new Map<string, Leased>();
-  /** Puts of clients that had no lease, or replaced a value with another first word. */
+  readonly locks = new Map<string, { readonly fence: number; readonly lease: string }>();
+  /** Puts of clients that had no lease, or replaced a key that was created with another first word. */
   readonly overwrites: string[] = [];
   readonly streams = new Set<Stream>();
   /** The valid secrets, oldest first. Without any, access control is off. */
@@ -53,6 +54,8 @@ export class ModelCluster {
   oldest = 0;
   readonly #random: Random;
   #leaseIds = 0;
+  /** The responses to requests for leases and locks, by idempotency key. */
+  readonly #granted = new Map<string | undefined, object | 'held'>();
 
   constructor(random: Random) {
     this.#random = random;
@@ -97,6 +100,7 @@ export class ModelCluster {
   revoke(id: string): void {
     clearTimeout(this.leases.get(id)?.timer);
     this.leases.delete(id);
+    for (const [name, { lease }] of this.locks) if (lease === id) this.locks.delete(name);
     const keys = [...this.now.keys].filter(([, { lease }]) => lease === id);
     this.write(keys.map(([key]) => [key, undefined]));
   }
@@ -134,12 +138,17 @@ export class ModelCluster {
       return this.#problem(401, 'unauthorized');
     if (route === 'access') return this.#json({ rules: [{ keys: this.hidden.join() }] });
     if (route === 'watch') return this.#watch(query, request);
+    const granted = this.#granted.get(request.headers['idempotency-key']);
+    if (granted === 'held') return this.#problem(409, 'lock_held');
+    if (granted !== undefined) return this.#replayed(granted);
+    if (route === 'locks') return this.#lock(name ?? '', request);
     if (route === 'leases') return this.#lease(name, request);
     if (route !== 'kv') return this.#json({});
     const isLagging = query.get('consistency') !== 'linearizable';
     const version = isLagging ? this.#random.pick(this.versions) : this.now;
     if (name === undefined) return this.#list(query, version);
     if (request.method === 'PUT') return this.#put(name, query.get('lease') ?? '', request);
+    if (request.method === 'DELETE') return this.#delete(name, request);
     const item = version.keys.get(name);
     if (item === undefined) return this.#problem(404, 'key_not_found');
     return this.#json({ key: name, ...ITEM, ...item });
@@ -171,17 +180,56 @@ export class ModelCluster {
       return this.#problem(412, 'condition_failed');
     if (lease === '') this.overwrites.push(`${value} without a lease`);
     if (!this.leases.has(lease)) return this.#problem(404, 'lease_expired');
-    if (before && before.value.split(' ')[0] !== value.split(' ')[0])
-      this.overwrites.push(`${value} over ${before.value}`);
+    const first = before && this.at(before.createRevision).keys.get(key)?.value;
+    if (first !== undefined && first.split(' ')[0] !== value.split(' ')[0])
+      this.overwrites.push(`${value} over ${first}`);
     this.write([[key, value]], lease);
     return this.#json({});
   }
 
-  #lease(id: string | undefined, { body, method }: PlainRequest): PlainResponse {
-    if (id === undefined) {
-      this.#renew(`${++this.#leaseIds}`, Number.parseInt(JSON.parse(String(body)).ttl, 10));
-      return this.#json({ id: `${this.#leaseIds}` });
+  #delete(key: string, { headers }: PlainRequest): PlainResponse {
+    if (headers['if-match'] !== `"${this.now.keys.get(key)?.revision}"`)
+      return this.#problem(412, 'condition_failed');
+    this.write([[key, undefined]]);
+    return this.#json({});
+  }
+
+  /** There is no queue: a client that waits asks again. */
+  #lock(name: string, request: PlainRequest): PlainResponse {
+    const [lock, { fence }] = [this.locks.get(name), request.headers];
+    if (fence === undefined) {
+      if (lock !== undefined) {
+        this.#granted.set(request.headers['idempotency-key'] ?? 'none', 'held');
+        return this.#problem(409, 'lock_held');
+      }
+      this.write([]);
+      const taken = { fence: this.now.revision, lease: `${this.#leaseIds + 1}` };
+      this.locks.set(name, taken);
+      return this.#grant(request, taken);
     }
+    if (fence !== `${name}=${lock?.fence}`) return this.#problem(412, 'stale_fence');
+    return this.#lease(lock?.lease, request);
+  }
+
+  #grant({ body, headers }: PlainRequest, fields = {}): PlainResponse {
+    const json = { id: `${++this.#leaseIds}`, ...fields };
+    this.#renew(json.id, Number.parseInt(JSON.parse(String(body)).ttl, 10));
+    this.#granted.set(headers['idempotency-key'] ?? 'none', json);
+    return this.#json(json);
+  }
+
+  #replayed(json: object): PlainResponse {
+    const response = this.#json(json);
+    const headers = new Headers({
+      'synod-revision': `${this.now.revision}`,
+      'idempotency-replayed': 'true',
+    });
+    return { ...response, headers };
+  }
+
+  #lease(id: string | undefined, request: PlainRequest): PlainResponse {
+    if (id === undefined) return this.#grant(request);
+    const { method } = request;
     const lease = this.leases.get(id);
     if (lease === undefined) return this.#problem(404, 'lease_expired');
     const remaining = `${Math.ceil(lease.untilMs - performance.now())}ms`;

@@ -1,6 +1,12 @@
-/** Mirrors and registrations under seeded faults and changes. `MODEL_SEEDS=3000` runs more seeds. */
+/** Mirrors, registrations and locks under seeded faults and changes. `MODEL_SEEDS=3000` runs more seeds. */
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { connect, type Mirror, type Registration } from '../../src/client/client.ts';
+import {
+  connect,
+  type Lease,
+  type Lock,
+  type Mirror,
+  type Registration,
+} from '../../src/client/client.ts';
 import { Random } from '../harness/simulator/random.ts';
 import { useFakeClock } from '../support/fake-clock.ts';
 import { ModelCluster } from './model-cluster.ts';
@@ -237,6 +243,59 @@ test.each(SEEDS)(
     expect(cluster.now.keys.size).toBe(0);
   },
 );
+
+test.each(SEEDS)('seed %i: no lock or lease outlasts its handle', async (seed) => {
+  const { cluster, disturb, heal, random, store } = start(seed);
+  const handles = new Set<Lock | Lease>();
+  const calls: Promise<unknown>[] = [];
+  for (let step = 0; step < 30; step += 1) {
+    const caller = new AbortController();
+    setTimeout(() => caller.abort(), random.pick([5, 15, 30, 3_000, 30_000]));
+    const options = {
+      ttlMs: 3_600_000,
+      signal: caller.signal,
+      timeoutMs: random.pick([50, 5_000]),
+    };
+    const call = random.chance(0.7)
+      ? store.lock(random.pick(['a', 'b']), options)
+      : store.lease(options);
+    calls.push(
+      call.then(
+        (held) => handles.add(held),
+        () => undefined,
+      ),
+    );
+    for (const held of handles) {
+      if (random.chance(0.3) && handles.delete(held))
+        calls.push(held.release().catch(() => undefined));
+    }
+    await disturb();
+    expect([...handles].filter((held) => !cluster.leases.has(leaseOf(held)))).toEqual([]);
+  }
+  heal();
+  await settled(Promise.all(calls));
+  await vi.advanceTimersByTimeAsync(30_000);
+  expect(new Set(cluster.leases.keys())).toEqual(new Set([...handles].map(leaseOf)));
+  await settled(store.close());
+  expect([cluster.leases.size, vi.getTimerCount()]).toEqual([0, 0]);
+});
+
+test.each(SEEDS)('seed %i: a lost lock is given back, but not within its grace', async (seed) => {
+  const { cluster, random, store } = start(seed);
+  const graceMs = random.pick([1_000, 5_000]);
+  const lock = await settled(store.lock('a', { ttlMs: 60_000, graceMs }));
+  const outageMs = random.between(57_000, 70_000);
+  cluster.halt(outageMs);
+  await vi.advanceTimersByTimeAsync(57_000 + graceMs - 200);
+  expect([lock.signal.aborted, cluster.locks.size]).toEqual([true, 1]);
+  await vi.advanceTimersByTimeAsync(25_000);
+  expect(cluster.locks.size).toBe(0);
+  await settled(store.close());
+});
+
+function leaseOf(held: Lock | Lease): string {
+  return 'id' in held ? held.id : held.lease;
+}
 
 const jwtOf = (serial: number): string => `eyJhbGciOiJFUzI1NiJ9.${serial}.signature`;
 

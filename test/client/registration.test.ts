@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { connect } from '../../src/client/client.ts';
+import { fetchOf, transportOf } from '../../src/client/transport.ts';
 import { Random } from '../harness/simulator/random.ts';
 import { useFakeClock } from '../support/fake-clock.ts';
 import { eventually } from '../support/until.ts';
@@ -51,16 +52,75 @@ test.each(['registration', 'lease'])(
   },
 );
 
-test('an overwritten key comes back once it is deleted, and `release` leaves it alone', async () => {
-  const { me, store, told } = await start();
-  await store.put('api/1', 'by hand');
-  await eventually(() => !me.isRegistered);
-  await store.delete('api/1');
-  await eventually(() => me.isRegistered);
-  expect(told).toEqual([expect.stringContaining('"api/1" exists and has no lease'), 'back']);
-  await store.put('api/1', 'by hand');
-  await me.release();
-  expect((await store.get('api/1'))?.text).toBe('by hand');
+test.each(['nothing', 'a TTL', 'another lease'])(
+  'a key that is overwritten with %s to end it is taken back',
+  async (end) => {
+    const { me, store, told } = await start();
+    const { lease } = (await store.get('api/1')) ?? {};
+    const other = end === 'another lease' ? (await store.lease()).id : undefined;
+    await store.put('api/1', 'by hand', end === 'a TTL' ? { ttlMs: 60_000 } : { lease: other });
+    await eventually(() => told.includes('back'));
+    expect(told).toEqual([expect.stringContaining('"api/1" was overwritten'), 'back']);
+    expect([me.isRegistered, await store.get('api/1')]).toMatchObject([
+      true,
+      { text: 'anna', lease },
+    ]);
+  },
+);
+
+test.each(['release', 'close'])('`%s` removes a key that was just overwritten', async (end) => {
+  const { store, url } = await startStore();
+  await using owner = connect(url);
+  const me = await owner.register('k', 'anna');
+  await store.put('k', 'by hand');
+  await (end === 'release' ? me.release() : owner.close());
+  expect(await store.get('k')).toBeUndefined();
+});
+
+test('a key that somebody has created anew is theirs, also at `release`', async () => {
+  const { cluster, store, values } = startModel();
+  const registering = store.register('k', 'anna');
+  await vi.advanceTimersByTimeAsync(500);
+  const me = await registering;
+  for (const value of [undefined, 'by hand']) cluster.write([['k', value]]);
+  const refusal = me.set('draining').catch(String);
+  await vi.advanceTimersByTimeAsync(5_000);
+  expect(await refusal).toContain('"k" exists and has no lease');
+  for (const value of [undefined, 'again']) {
+    cluster.write([['k', undefined]]);
+    if (value !== undefined) cluster.write([['k', value]]);
+    await vi.advanceTimersByTimeAsync(5_000);
+  }
+  await Promise.all([me.release(), vi.advanceTimersByTimeAsync(500)]);
+  expect(values()).toEqual([
+    'anna',
+    undefined,
+    'by hand',
+    undefined,
+    'draining',
+    undefined,
+    'again',
+  ]);
+});
+
+test('a paused owner and its successor do not fight over the key for ever', async () => {
+  const { cluster, store, values } = startModel();
+  let isCut = false;
+  const paused = connect(A, {
+    fetch: fetchOf((url, init) =>
+      isCut ? Promise.reject(new Error('cut')) : transportOf(cluster.fetch)(url, init),
+    ),
+  });
+  const options = { takeOver: true, ttlMs: 30_000 };
+  const first = paused.register('k', 'anna', options);
+  await vi.advanceTimersByTimeAsync(500);
+  isCut = true;
+  const second = store.register('k', 'anna', options);
+  await vi.advanceTimersByTimeAsync(22_000);
+  isCut = false;
+  await vi.advanceTimersByTimeAsync(120_000);
+  const owners = [await first, await second].filter((one) => one.isRegistered);
+  expect([owners.length, values()]).toEqual([1, ['anna', 'anna', 'anna', 'anna']]);
 });
 
 test('a live owner keeps its key, even against the same value', async () => {
@@ -166,12 +226,8 @@ test.each(['set', 'update'])('the value from `%s` comes back after a loss', asyn
   expect(await store.get('api/1')).toMatchObject({ text: 'draining', lease: expect.any(String) });
 });
 
-test("`set` leaves another owner's key alone, and writes nothing after `release`", async () => {
+test('`set` writes nothing after `release`', async () => {
   const { me, store } = await start();
-  await store.put('api/1', 'by hand');
-  await expect(me.set('draining')).rejects.toMatchObject({ code: 'key_taken' });
-  expect((await store.delete('api/1', { prev: true })).prev?.text).toBe('by hand');
-  await eventually(async () => (await store.get('api/1'))?.text === 'draining');
   await me.release();
   await expect(me.set('up')).rejects.toMatchObject({ name: 'LeaseLost', code: 'released' });
   expect(await store.count()).toBe(0);

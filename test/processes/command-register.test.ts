@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { connect } from '../../src/client/client.ts';
-import { RELEASE_MS } from '../../src/client/holding.ts';
+import { RELEASE_MS } from '../../src/client/debts.ts';
 import { freePorts } from '../../src/dev/processes/ports.ts';
 import type { ReplicaCluster } from '../harness/processes/replica-cluster.ts';
 import { layOutCluster, sharedCluster, startCluster } from '../support/cluster.ts';

@@ -2,10 +2,9 @@
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Elected, SynodError } from '../../client/client.ts';
-import { Cutoff } from '../../client/cutoff.ts';
 import type { Call } from '../command-tree.ts';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
-import { keepElectionKey } from './election-key.ts';
+import { reportElectionKey } from './election-key.ts';
 import {
   fenceOf,
   heldJson,
@@ -14,6 +13,7 @@ import {
   lostBy,
   PROCESS,
   termsOf,
+  unlessInterrupted,
   untilSignal,
 } from './lock.ts';
 import { NOT_FOUND, type Program, withPrograms } from './run-program.ts';
@@ -29,11 +29,14 @@ const AGAIN_MS = 1_000;
 export function elect(call: Call<ElectOptions>): Promise<number> {
   const { program, session } = call;
   if (program.length > 0) {
-    return withPrograms(session.out, (run) =>
-      stand(call, (toRun, held) => {
-        announce(call, held);
-        return run(toRun);
-      }),
+    return withPrograms(
+      session.out,
+      (run) =>
+        stand(call, (toRun, held) => {
+          announce(call, held);
+          return run(toRun);
+        }),
+      () => session.close(),
     );
   }
   return stand(call, async (_, held) => {
@@ -54,15 +57,13 @@ async function stand(
   const { graceMs } = termsOf(call.options);
   const { value = hostname() } = call.options;
   for (;;) {
-    const held = await win(call, value);
-    const term = new Cutoff(held.signal);
-    const kept = keepElectionKey(session, held, value, term.signal);
+    const held = await unlessInterrupted(session, win(call, value));
+    reportElectionKey(out, held);
     const environment = { ...session.environment, SYNOD_FENCE: fenceOf(held) };
     const { endedBy, status } = await serve(
       { words: program, environment, lock: held, graceMs, isService: true },
       held,
-    ).finally(() => term.end());
-    await kept;
+    );
     if (!isLost(held)) {
       // Hint for etcdctl users: `etcdctl elect` takes a value where we expect a command.
       if (status === NOT_FOUND && program.length === 1)
@@ -72,6 +73,8 @@ async function stand(
     }
     if (endedBy !== undefined) throw lostBy(held);
     out.note(`synod: ${lostBy(held).message}; standing for election again`);
+    // The lock may outlive an outage. The client then gives it back, so that nobody waits for it.
+    held.release().catch(() => undefined);
   }
 }
 
@@ -92,7 +95,7 @@ async function win(
         }),
       );
     } catch (error) {
-      if (!session.wasReached || !isOutage(error)) throw error;
+      if (session.isClosed || !session.wasReached || !isOutage(error)) throw error;
       session.out.note(`synod: ${error.message}; standing for election again`);
       await sleep(AGAIN_MS);
     }

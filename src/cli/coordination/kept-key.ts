@@ -1,8 +1,7 @@
 /** Keeps the key of `synod register` through any failure, and says what is wrong, once for each cause. */
 import { NotAllowed, SynodError } from '../../client/client.ts';
 import { pause } from '../../client/cutoff.ts';
-import { RELEASE_MS } from '../../client/holding.ts';
-import { Registration } from '../../client/registration.ts';
+import type { Registration } from '../../client/registration.ts';
 import type { OwnRule } from '../../client/routes/auth.ts';
 import { shellCommand } from '../../client/shell-words.ts';
 import { mayUseLeases, mayWriteKey } from '../../kv/access/rules.ts';
@@ -28,18 +27,11 @@ export class KeptKey {
   readonly key: string;
   readonly #session: Session;
   readonly #entry: Entry;
-  /** The last registration. Its key is still there if it was released during an outage. */
-  #last: Registration | undefined;
 
   constructor(session: Session, entry: Entry) {
     this.key = entry.key;
     this.#session = session;
     this.#entry = entry;
-  }
-
-  /** After `keep`, waits out an outage to remove the key, unless `signal` aborts first. */
-  async remove(signal: AbortSignal): Promise<void> {
-    if (this.#last !== undefined) await Registration.removeLeftKey(this.#last, signal);
   }
 
   /** Keeps the key until `signal` aborts. Resolves to whether it was there then, and is removed. */
@@ -59,7 +51,6 @@ export class KeptKey {
         const waitMs = said === 'key_taken' ? Infinity : 0;
         const options = { ttlMs, waitMs, takeOver: true, note: session.options.note, signal };
         registration ??= await session.client.register(key, value, options);
-        this.#last = registration;
         error = registration.error;
       } catch (thrown) {
         error = thrown;
@@ -74,9 +65,11 @@ export class KeptKey {
       await pause(isRefused ? REFUSED_MS : AGAIN_MS, signal);
     }
     const wasThere = registration?.isRegistered === true;
-    const givenUpAtMs = performance.now() + RELEASE_MS - 1;
-    await registration?.release();
-    return wasThere && performance.now() < givenUpAtMs;
+    const isRemoved = await registration?.release().then(
+      () => true,
+      () => false,
+    );
+    return wasThere && isRemoved === true;
   }
 }
 

@@ -2,11 +2,14 @@
 import { hostname } from 'node:os';
 import type { Lock } from '../../client/client.ts';
 import { defaultGraceMs } from '../../client/lease.ts';
+import { missing } from '../../runtime/assert.ts';
 import { messageOf } from '../../runtime/errors.ts';
 import type { Call } from '../command-tree.ts';
 import { parseWait, parseDuration } from '../durations.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
+import { endBy } from '../../process/first-process.ts';
 import { claimText } from '../keys/authorship-text.ts';
+import type { Session } from '../session.ts';
 import { withPrograms } from './run-program.ts';
 
 export interface LockOptions {
@@ -32,9 +35,10 @@ export async function lock({
   const { out } = session;
   const terms = termsOf(options);
   const waitMs = options.wait === undefined ? undefined : parseWait('--wait', options.wait);
-  const held = await session.reach(() =>
+  const wait = session.reach(() =>
     session.client.lock(name, { ...terms, waitMs, process: PROCESS, note: session.options.note }),
   );
+  const held = await unlessInterrupted(session, wait);
   const environment = { ...session.environment, SYNOD_FENCE: fenceOf(held) };
   let status: number = EXIT.done;
   if (program.length === 0) {
@@ -91,14 +95,26 @@ export function lostBy({ fence, signal }: Lock): CommandError {
   ]);
 }
 
+/** Waits for a lock. A signal ends the process, but only after a lock just granted is given back. */
+export async function unlessInterrupted(session: Session, wait: Promise<Lock>): Promise<Lock> {
+  const over = new AbortController();
+  // The listeners stay until the holder has its own: without any, Node drops a pending signal.
+  const first = await Promise.race([wait, untilSignal(over.signal)]).finally(() =>
+    setImmediate(() => over.abort()),
+  );
+  if (typeof first === 'object') return first;
+  await session.close();
+  return endBy(first ?? missing('the name of the signal'));
+}
+
 /** Resolves when this process receives a termination signal, or the lock is lost. */
-export function untilSignal(lost: AbortSignal): Promise<void> {
+export function untilSignal(lost: AbortSignal): Promise<NodeJS.Signals | undefined> {
   return new Promise((resolve) => {
-    const end = (): void => {
+    const end = (cause?: NodeJS.Signals | Event): void => {
       // Remove the listeners, so that a second signal terminates the process.
       for (const name of SIGNALS) process.off(name, end);
       lost.removeEventListener('abort', end);
-      resolve();
+      resolve(typeof cause === 'string' ? cause : undefined);
     };
     for (const name of SIGNALS) process.on(name, end);
     lost.addEventListener('abort', end);

@@ -110,7 +110,7 @@ async function keepWhileUp(
     if (health.isUp !== wasUp) {
       phase?.end();
       const [{ isUp }, until] = [health, (phase = new Cutoff(signal)).signal];
-      kept = kept.then(() => (isUp ? entry.keep(until) : entry.remove(until).then(() => false)));
+      kept = kept.then(() => isUp && entry.keep(until));
     }
     await pause(pauseMs(health, limits), signal);
   }

@@ -46,16 +46,20 @@ const NOT_EXECUTABLE = 126;
 
 /**
  * Lets `work` run programs one after another, and forwards signals to the current one. Signal
- * listeners stay installed throughout, because Node drops a pending signal when one is removed.
+ * listeners stay installed throughout, because Node drops a pending signal when one is removed. A
+ * signal between programs ends the process, after `beforeEnd` if there is one.
  */
 export async function withPrograms<T>(
   out: Output,
   work: (run: (program: Program) => Promise<Ran>) => Promise<T>,
+  beforeEnd?: () => Promise<void>,
 ): Promise<T> {
   let running: Run | undefined;
   const take = (signal: NodeJS.Signals): void => {
     if (running !== undefined) return running.take(signal);
-    if (ENDING.includes(signal)) endBy(signal);
+    if (!ENDING.includes(signal)) return;
+    if (beforeEnd === undefined) endBy(signal);
+    void beforeEnd().then(() => endBy(signal));
   };
   for (const name of SIGNALS) process.on(name, take);
   try {

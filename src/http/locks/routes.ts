@@ -25,7 +25,7 @@ import {
 } from '../request/consistency.ts';
 import { jsonBytesField } from '../request/key-encoding.ts';
 import { formatDuration } from '../request/numbers-and-durations.ts';
-import { prefersToStayQueued, redirectsToLeader } from '../request/prefer-header.ts';
+import { parseWaitMs, prefersToStayQueued, redirectsToLeader } from '../request/prefer-header.ts';
 import { parseQuery, READ_PARAMETERS, WRITE_PARAMETERS } from '../request/query.ts';
 import { parseKey } from '../keys/key-in-path.ts';
 import { waitFor } from '../request/waiting.ts';
@@ -193,7 +193,8 @@ function serveAcquire(exchange: HttpExchange): void {
     const stays = prefersToStayQueued(exchange);
     const waitMs = Math.min(
       wait,
-      limits.waitMs,
+      // Unlike the body, a header may differ in a retry, whose client may have stopped waiting.
+      parseWaitMs(exchange.headers.prefer, limits.waitMs, limits.waitMs),
       stays && ticket === undefined ? FIRST_TICKET_MS : Infinity,
     );
     // The queue entry must outlast this request's wait, so add a margin.

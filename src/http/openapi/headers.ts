@@ -56,7 +56,8 @@ export const REQUEST_HEADERS = {
       '`redirect`: a follower responds with a 307 to the leader. `require-leader`: a replica that ' +
       'has had no leader for a second refuses at once, and one that stays unready refuses new ' +
       'watches. `wait=30`: a conditional ' +
-      'GET waits up to 30 seconds for a change. `progress`: a watch sends a bookmark every second. ' +
+      'GET waits up to 30 seconds for a change, and a request for a lock no longer than that. ' +
+      '`progress`: a watch sends a bookmark every second. ' +
       '`exact-type`: a put or a transaction stores its content types even over that of a boolean, number, null or list. ' +
       '`stay-queued`: a request that has waited for a lock ' +
       'gets a `ticket` with its 409, to keep its position. Unknown preferences are ignored.',

@@ -1,9 +1,9 @@
 /**
  * `Prefer` (RFC 7240): `redirect` asks a follower to redirect to the leader, `require-leader` asks a
  * replica without a leader not to wait for one, and `wait=30` lets a read wait up to 30 seconds for a
- * change. `stay-queued` keeps a client in the queue of a lock for its next request. `progress` asks a
- * watch for a bookmark every second. `exact-type` stores a content type even over that of a literal.
- * Other preferences are ignored, as the standard requires.
+ * change, or shortens the wait for a lock. `stay-queued` keeps a client in the queue of a lock for its
+ * next request. `progress` asks a watch for a bookmark every second. `exact-type` stores a content
+ * type even over that of a literal. Other preferences are ignored, as the standard requires.
  */
 import type { Put } from '../../kv/operation.ts';
 import type { Transaction } from '../../kv/transactions/transaction.ts';
@@ -67,10 +67,10 @@ export function withPreferredType<Write extends Put | Transaction>(
   return isExact ? { exactType: true, ...write } : write;
 }
 
-/** Parses `Prefer: wait` into ms, capped at `maxMs`. Returns 0 if it is absent. */
-export function parseWaitMs(prefer: string | undefined, maxMs: number): number {
+/** Parses `Prefer: wait` into ms, capped at `maxMs`. */
+export function parseWaitMs(prefer: string | undefined, maxMs: number, absentMs = 0): number {
   const match = prefer === undefined ? null : WAIT.exec(prefer);
-  if (match === null) return 0;
+  if (match === null) return absentMs;
   const [, quoted, plain] = SECONDS.exec(match[1] ?? '') ?? [];
   const text = quoted ?? plain;
   if (text !== undefined) return Math.min(maxMs, Number(text) * MS_PER_S);
