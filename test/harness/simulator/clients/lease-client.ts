@@ -1,6 +1,7 @@
 /**
  * A client that uses leases, locks and keys with a time to live. It renews what it was granted,
- * gives it back, or forgets it. Sometimes it writes with an old fence of a lock.
+ * gives it back, or forgets it. Sometimes it writes with an old fence of a lock, or changes the
+ * key of that lock's name, as an elected leader does.
  */
 import { HASH_BYTES } from '../../../../src/kv/idempotency.ts';
 import type { CommandAnswer } from '../../../../src/kv/answer.ts';
@@ -89,6 +90,8 @@ export class LeaseClient {
   readonly #options: LeaseClientOptions;
   readonly #leases: number[] = [];
   readonly #fences: Fence[] = [];
+  /** The lease of each lock whose key it has not written yet. */
+  readonly #unelected = new WeakMap<Fence, number>();
   #isStopped = false;
 
   constructor(options: LeaseClientOptions) {
@@ -176,7 +179,7 @@ export class LeaseClient {
       case 'putOnLease':
         return lease === undefined ? undefined : putOf(request, { type: 'lease', lease });
       case 'putForTime':
-        return putOf(request, { type: 'ttl', ttlMs });
+        return putOf(request, request.bytes < 2 ? { type: 'keptLease' } : { type: 'ttl', ttlMs });
       case 'acquire':
         return () => ({ type: 'lockAcquire', name, ttlMs, waitMs: 0 });
       case 'wait':
@@ -186,8 +189,17 @@ export class LeaseClient {
       case 'release':
         return fence === undefined ? undefined : () => ({ type: 'lockRelease', name: fence.name });
       default:
-        return fence === undefined ? undefined : putOf(request, undefined);
+        return fence === undefined ? undefined : this.#fencedPut(request, fence);
     }
+  }
+
+  /** The first put under a fence elects the key, by giving it the lock's lease. */
+  #fencedPut(request: LeaseRequest, fence: Fence): (number: number) => Operation {
+    if (request.bytes < 2) return putOf(request, undefined);
+    const lease = this.#unelected.get(fence);
+    this.#unelected.delete(fence);
+    const lifetime = lease === undefined ? undefined : ({ type: 'lease', lease } as const);
+    return putOf({ ...request, key: fence.name }, lifetime);
   }
 
   #learn(request: LeaseRequest, at: SimulatedReplica, outcome: WriteOutcome): void {
@@ -199,7 +211,9 @@ export class LeaseClient {
   }
 
   #holds(name: string, { fence, lease }: Pick<HeldLock, 'fence' | 'lease'>): void {
-    remember(this.#fences, { name, fence });
+    const held = { name, fence };
+    this.#unelected.set(held, lease);
+    remember(this.#fences, held);
     remember(this.#leases, lease);
   }
 
