@@ -117,11 +117,13 @@ it('a watch that resumes at another replica gets every event exactly once', asyn
       what: 'watch',
       limitMs: LIMIT_MS,
     });
-    const revisions = watcher.events.map((event) => event.revision);
+    // A write whose client gave up may still be applied after the list.
+    const events = watcher.events.filter((event) => event.revision <= revision);
+    const revisions = events.map((event) => event.revision);
     // Each write of the load changes one key.
     expect(revisions).toEqual(Array.from({ length: revision }, (_, at) => at + 1));
     const store = new Map<string, string>();
-    for (const { event, key, value } of watcher.events) {
+    for (const { event, key, value } of events) {
       if (event === 'put') store.set(key, value);
       else store.delete(key);
     }
