@@ -1,5 +1,6 @@
 import { describe, expect, test, vi } from 'vitest';
 import { DEFAULT_API_LIMITS } from '../../../src/api/limits.ts';
+import { QueueOrder } from '../../../src/etcd/locks/queue-order.ts';
 import type { Rules } from '../../../src/kv/access/rules.ts';
 import { bytes, type CallOptions, type Client, ServiceWorld, text } from '../service-world.ts';
 
@@ -29,6 +30,25 @@ function campaign(world: ServiceWorld, lease: number, value: string): Client<'Ca
 function leaderKeyOf({ responses }: Client<'Campaign'>) {
   const { key = bytes(''), lease = 0, rev = 0 } = responses[0]?.leader ?? {};
   return { name, key, lease, rev };
+}
+
+/** One revision that puts these keys. */
+function putAll(world: ServiceWorld, keys: readonly string[]): void {
+  const content = { value: bytes(''), contentType: '' };
+  const whenMet = keys.map((key) => ({ type: 'put', key, ...content }) as const);
+  world.write({ type: 'transaction', guards: [], whenMet });
+}
+
+function leaderOf(world: ServiceWorld): string {
+  const leader = world.ask('Leader', { name });
+  return typeof leader === 'string' ? leader : text(leader.kv?.key);
+}
+
+/** Drops all history so far. */
+function compact(world: ServiceWorld): void {
+  world.put('other');
+  world.write({ type: 'compact', revision: world.put('other') });
+  world.settle();
 }
 
 describe('a lock', () => {
@@ -229,11 +249,112 @@ test('of keys that join a queue in one transaction, the first in key order leads
   // While a call waits, the replica follows the changes of the queue, and does not read it again.
   world.begin('Observe', { name });
   world.settle();
-  const content = { value: bytes(''), contentType: '' };
-  const whenMet = ['job/b', 'job/a'].map((key) => ({ type: 'put', key, ...content }) as const);
-  world.write({ type: 'transaction', guards: [], whenMet });
-  const leader = world.ask('Leader', { name });
-  expect(typeof leader === 'string' ? leader : text(leader.kv?.key)).toBe('job/a');
+  putAll(world, ['job/b', 'job/a']);
+  expect(leaderOf(world)).toBe('job/a');
+});
+
+describe('after a compaction', () => {
+  test('a contender waits for a key that has joined before it', () => {
+    const world = new ServiceWorld();
+    const at = world.cluster.leader;
+    lock(world, world.grant(1), { at });
+    // This waiter keeps the order of the queue at the follower, and the next key does not wake it.
+    const waiter = lock(world, world.grant(2));
+    world.put('job/joined');
+    compact(world);
+    const late = lock(world, world.grant(3));
+    for (const key of ['job/1', 'job/2']) unlock(world, key);
+    expect(keysOf(waiter, late)).toEqual(['job/2', '']);
+    unlock(world, 'job/joined');
+    expect(keysOf(late)).toEqual(['job/3']);
+  });
+
+  test('a leader that has left does not lead', () => {
+    const world = new ServiceWorld();
+    for (const key of ['job/a', 'job/b']) world.put(key);
+    lock(world, world.grant(1));
+    world.delete('job/a');
+    compact(world);
+    expect(leaderOf(world)).toBe('job/b');
+  });
+
+  test.each([
+    ['the next leader', 'job/a', ['a', 'b']],
+    ['the same leader only once', 'job/b', ['a']],
+  ])('a slow observer gets %s', (_, leaving, values) => {
+    const world = new ServiceWorld();
+    for (const value of ['a', 'b']) world.put(`job/${value}`, value);
+    const observer = world.begin('Observe', { name });
+    observer.isReading = false;
+    world.settle();
+    world.delete(leaving);
+    compact(world);
+    observer.readOn();
+    world.settle();
+    expect(observer.responses.map(({ kv }) => text(kv?.value))).toEqual(values);
+  });
+
+  test('calls at a replica that needs a snapshot learn what they have missed', () => {
+    const logMargins = { slots: 3, bytes: 1e9, ageMs: 1e9, chainBytes: 0, heldBytes: 0 };
+    const world = new ServiceWorld({ replicaLimits: { trimMs: 10, flushMs: 10, logMargins } });
+    world.put('job/first');
+    const waiter = lock(world, world.grant(1));
+    const observer = world.begin('Observe', { name: bytes('boss') });
+    world.settle();
+    world.isolate(world.follower);
+    world.delete('job/first');
+    world.put('boss/a', 'a');
+    for (let round = 0; round < 4; round += 1) compact(world);
+    world.heal();
+    world.until(() => waiter.call.isOver && observer.responses.length > 0, 5_000);
+    expect(world.cluster.store(world.follower).base).toBeGreaterThan(0);
+    expect([...keysOf(waiter), text(observer.responses[0]?.kv?.value)]).toEqual(['job/1', 'a']);
+  });
+});
+
+describe('the order of a queue', () => {
+  const MANY = Array.from({ length: 300 }, (_, at) => `job/many-${at}`);
+
+  test('is read beyond its first page', () => {
+    const world = new ServiceWorld();
+    world.put('job/z');
+    putAll(world, MANY);
+    expect(leaderOf(world)).toBe('job/z');
+  });
+
+  test.each([0, 2])('has the latest change, after %i pages of others', (pages) => {
+    const world = new ServiceWorld();
+    for (const key of ['job/a', 'job/b']) world.put(key);
+    lock(world, world.grant(1));
+    for (let page = 0; page < pages; page += 1) putAll(world, MANY);
+    world.delete('job/a');
+    expect(leaderOf(world)).toBe('job/b');
+  });
+
+  test('does not take a key that was made anew for that of a waiter', () => {
+    const world = new ServiceWorld();
+    world.put('job/first');
+    const waiter = lock(world, world.grant(1));
+    world.isolate(world.follower);
+    for (const key of ['job/1', 'job/first']) world.delete(key);
+    world.put('job/1');
+    world.heal();
+    expect(world.resultOf(waiter)).toBe('mutex: session is expired');
+  });
+
+  test('puts neither of two keys of one revision ahead of the other', () => {
+    const positions = ['a', 'b', 'c'].map((key) => ({ key, createRevision: key === 'a' ? 1 : 2 }));
+    const order = new QueueOrder(new ServiceWorld().cluster.store(1), 2, positions);
+    expect(positions.map((one) => order.ahead(one))).toEqual([undefined, 'a', 'a']);
+  });
+
+  test('ignores the changes that a slower call brings again', () => {
+    const position = { key: 'a', createRevision: 3 };
+    const order = new QueueOrder(new ServiceWorld().cluster.store(1), 3, [position]);
+    const deletion = { key: 'a', item: undefined, before: undefined, isExpired: false };
+    order.advance([{ revision: 2, ...deletion }], 2);
+    expect([order.first, order.revision]).toEqual(['a', 3]);
+  });
 });
 
 test('a refused contender is told which right it lacks', () => {

@@ -533,6 +533,18 @@ describe('a quiet watch', () => {
     expect(responses.at(-1)).toMatchObject({ canceled: true, compact_revision: revision });
   });
 
+  test('of a key begins at a compaction, and not one revision earlier', () => {
+    const world = new ServiceWorld();
+    for (const key of ['q', 'busy', 'busy']) world.put(key);
+    const { revision } = world.write({ type: 'compact', revision: world.put('busy') });
+    const starts = [revision, revision - 1];
+    const { responses } = watch(
+      world,
+      starts.map((start) => create('q', '', { start_revision: start })),
+    );
+    expect(responses.filter(({ canceled }) => canceled)).toMatchObject([{ watch_id: 1 }]);
+  });
+
   test('outlasts a snapshot whose history begins later, unless it missed a delete', () => {
     const logMargins = { slots: 3, bytes: 1e9, ageMs: 1e9, chainBytes: 0, heldBytes: 0 };
     const replicaLimits = { trimMs: 10, flushMs: 10, logMargins };

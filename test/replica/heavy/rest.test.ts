@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { ReplicaId } from '../../../src/paxos/ballot.ts';
 import { DEFAULT_REPLICA_LIMITS, type ReplicaLimits } from '../../../src/replica/limits.ts';
 import { CalmWorld, put } from '../calm-world.ts';
+import { EXPIRING } from '../expiring.ts';
 
 const { core, restMs } = DEFAULT_REPLICA_LIMITS;
 const SETTLED_MS = 3_000;
@@ -172,14 +173,33 @@ test.for(Object.entries(FAULTS))('a follower that is %s shows within 3 s', ([, s
   }
 });
 
-test.for([30, 700, 2_500])('a lease of %i ms ends on time in a rest', (ttlMs) => {
-  const world = idleWorld();
-  const at = firstFollower(world);
-  const sinceMs = world.time.nowMs();
-  world.answered(world.write(at, { type: 'leaseGrant', ttlMs }));
-  world.until(() => world.store(at).timers.size === 0, 'expiry');
-  expect(world.time.nowMs() - sinceMs).toBeGreaterThanOrEqual(ttlMs);
-  expect(world.time.nowMs() - sinceMs).toBeLessThan(ttlMs + 130);
+describe.for(Object.entries(EXPIRING))('in a rest, %s', ([, make]) => {
+  test.for([30, 700, 2_500])('ends on time after %i ms', (ttlMs) => {
+    const world = idleWorld();
+    const hasEnded = make(world, firstFollower(world), ttlMs);
+    const madeMs = world.time.nowMs();
+    world.until(hasEnded, 'expiry');
+    // Its time began when the leader proposed it.
+    expect(world.time.nowMs() - madeMs).toBeGreaterThanOrEqual(ttlMs - 5);
+    expect(world.time.nowMs() - madeMs).toBeLessThan(ttlMs + 125);
+  });
+
+  test('loses at most a quarter of what is left of its time if the leader fails', () => {
+    const world = idleWorld();
+    const hasEnded = make(world, firstFollower(world), 3_000);
+    const endMs = world.time.nowMs() + 3_000;
+    let seen = world.sent.length;
+    const shares: number[] = [];
+    world.until(() => {
+      for (const { message } of world.sent.slice(seen)) {
+        if (message.type === 'heartbeat' && message.restMs !== undefined)
+          shares.push(message.restMs / (endMs - world.time.nowMs()));
+      }
+      seen = world.sent.length;
+      return world.time.nowMs() > endMs - 50 || hasEnded();
+    }, 'expiry');
+    expect(Math.max(...shares)).toBeCloseTo(1 / 4, 1);
+  });
 });
 
 test.for(['leader', 'follower'])('a %s that is cut off notices it within a rest', (role) => {

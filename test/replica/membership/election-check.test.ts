@@ -90,6 +90,15 @@ describe.each<[string, (replica: SimulatedReplica) => void]>([
   });
 });
 
+test('a priority waits while two voters look well, but their votes are lost', () => {
+  const { heir, leader, two, world } = start();
+  world.order({ type: 'priority', id: heir, priority: 1 });
+  for (const { id } of two)
+    world.network.link(id, leader).losesType = (type) => type === 'accepted';
+  world.runMs(STEADY_MS + 4_000);
+  expect(world.sent.map(({ message }) => message.type)).not.toContain('takeOver');
+});
+
 test('a leader with a hung disk steps down if the others can elect', () => {
   const { leader, world } = start();
   world.replica(leader).hangDisk(Infinity);

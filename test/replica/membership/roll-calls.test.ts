@@ -102,24 +102,71 @@ test('a suspect rejoins over links that are slower than the usual roll call', ()
   expectRejoin(world, 180_000);
 });
 
-test('a roll call counts only votes for what this leader has proposed since it began', () => {
-  const world = new CalmWorld(3).start();
-  const { leader } = world;
-  const [dead = 0, other = 0] = world.followers;
-  expectWrites(world);
-  world.runMs(100);
-  world.replica(dead).crash();
-  const { replica } = world.host(leader);
+/** Begins a roll call at the leader that waits until its time is up. */
+function callRoll(world: CalmWorld, withinMs = Infinity) {
+  const { replica } = world.host(world.leader);
   const role = replica?.core.role;
   assert(replica !== undefined && role?.name === 'leader');
   const { rollCalls } = replica.health;
   const voted = new Pending<ReadonlySet<number> | undefined>();
-  const deadlineAtMs = Infinity;
+  const deadlineAtMs = world.replica(world.leader).clock.nowMs() + withinMs;
   rollCalls.start({ role, deadlineAtMs, isEnough: () => false, done: (ids) => voted.settle(ids) });
   const vote = { type: 'accepted', epoch: 1, ballot: role.ballot, slot: role.nextSlot } as const;
-  rollCalls.hear(dead, { ...vote, slot: vote.slot - 1 });
-  rollCalls.hear(dead, { ...vote, ballot: { ...role.ballot, round: role.ballot.round - 1 } });
-  expect(world.answered(voted)).toEqual([new Set([leader, other])]);
+  return { rollCalls, vote, voted };
+}
+
+describe('a roll call', () => {
+  test('counts only votes for what this leader has proposed since it began', () => {
+    const world = new CalmWorld(3).start();
+    const { leader } = world;
+    const [dead = 0, other = 0] = world.followers;
+    expectWrites(world);
+    world.runMs(100);
+    world.replica(dead).crash();
+    const { rollCalls, vote, voted } = callRoll(world);
+    rollCalls.hear(dead, { ...vote, slot: vote.slot - 1 });
+    rollCalls.hear(dead, { ...vote, ballot: { ...vote.ballot, round: vote.ballot.round - 1 } });
+    expect(world.answered(voted)).toEqual([new Set([leader, other])]);
+  });
+
+  test('does not count a voter whose last vote is for a slot that is still open', () => {
+    const world = new CalmWorld(5).start();
+    const { leader } = world;
+    const [dead = 0, ...others] = world.followers;
+    world.network.cut(others.map((id) => [id, leader]));
+    const written = world.write(leader, put('a'));
+    world.runMs(20);
+    world.replica(dead).crash();
+    expect(written.answers).toEqual([]);
+    const { voted } = callRoll(world);
+    world.network.cut([]);
+    expect(world.answered(voted)).toEqual([new Set([leader, ...others])]);
+  });
+
+  test('needs only one slot, and ends at the deadline of its request', () => {
+    const world = new CalmWorld(3).start();
+    const { voted } = callRoll(world, 100);
+    world.runMs(150);
+    expect(voted.answers).toEqual([new Set([1, 2, 3])]);
+  });
+
+  test('asks a member again that has missed the first proposal', () => {
+    const world = new CalmWorld(3).start();
+    world.network.cut([[world.leader, world.followers[0] ?? 0]]);
+    const { voted } = callRoll(world, 1_000);
+    world.runMs(50);
+    world.network.cut([]);
+    expect(world.answered(voted)).toEqual([new Set([1, 2, 3])]);
+  });
+
+  test('has no result once its leader has been replaced', () => {
+    const world = new CalmWorld(3).start();
+    const { voted } = callRoll(world);
+    world.runMs(50);
+    world.host(world.leader).transferLeadership(world.followers[0] ?? 0, () => undefined);
+    world.until(() => voted.answers.length > 0, 'result', 1_000);
+    expect(voted.answers).toEqual([undefined]);
+  });
 });
 
 test('a member that accepts proposals does not get a vote while it lacks older slots', () => {

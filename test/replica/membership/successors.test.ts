@@ -23,6 +23,27 @@ function start(ofFirst = 0, ofSecond = 0) {
   return { world, leader, first, second, asked, lose };
 }
 
+/** The first follower is preferred, and the leader's wait for it can be skipped. */
+function startSkipping() {
+  const started = start(1);
+  const { first, leader, world } = started;
+  const { replica } = world.host(leader);
+  assert(replica !== undefined);
+  const { preferredLeader } = replica.members;
+  const tick = preferredLeader.tick.bind(preferredLeader);
+  let skippedMs = 0;
+  preferredLeader.tick = (nowMs) => tick(nowMs + skippedMs);
+  const skip = (ms: number): void => void (skippedMs += ms);
+  const expectHandoverIn = (ms: number): void => {
+    world.runMs(500);
+    skip(ms - 1_000);
+    world.runMs(300);
+    expect(world.leader).toBe(leader);
+    world.until(() => world.host(first).status().role === 'leader', 'handover', 1_000);
+  };
+  return { ...started, replica, skip, expectHandoverIn };
+}
+
 describe('a priority', () => {
   test('does not count while its voter lags', () => {
     const { asked, first, world } = start(1);
@@ -48,6 +69,22 @@ describe('a priority', () => {
     expect(asked()).toEqual([first]);
   });
 
+  test.each([
+    ['counts', 1_600],
+    ['does not count', 2_800],
+  ])('%s while its voter keeps applying, but stays %i ms behind', (verdict, lagMs) => {
+    const { asked, first, leader, world } = start(1);
+    const applied = Array.from({ length: lagMs / 200 }, () => world.store(first).appliedUpTo);
+    misreport(world, first, () => ({ appliedUpTo: applied[0] ?? 0 }));
+    for (let ms = 0; ms < STEADY_MS + lagMs + 1_000; ms += 200) {
+      world.write(leader, put('a'));
+      world.runMs(200);
+      applied.push(world.store(first).appliedUpTo);
+      applied.shift();
+    }
+    expect(asked()).toEqual(verdict === 'counts' ? [first] : []);
+  });
+
   test('of a voter that is down does not move the leadership among the others', () => {
     const { asked, first, world } = start(1);
     world.replica(first).crash();
@@ -67,14 +104,65 @@ describe('a priority', () => {
     expect(asked()).toEqual([first]);
   });
 
-  test('waits twice as long after a handover that did not last', () => {
-    const { first, leader, world } = start(1);
-    const leads = (): boolean => world.host(first).status().role === 'leader';
-    world.until(leads, 'handover', 2 * STEADY_MS);
-    world.host(first).transferLeadership(leader, () => undefined);
-    world.runMs(2 * STEADY_MS - 1_000);
-    expect(world.leader).toBe(leader);
-    world.until(leads, 'second handover');
+  test('waits twice as long after each handover, up to a limit, and forgives in the end', () => {
+    const { expectHandoverIn, first, leader, skip, world } = startSkipping();
+    const giveBack = (): void => {
+      world.host(first).transferLeadership(leader, () => undefined);
+      world.until(() => world.host(leader).status().role === 'leader', 'return');
+    };
+    for (const factor of [1, 2, 4, 8, 16, 32, 32]) {
+      expectHandoverIn(factor * STEADY_MS);
+      giveBack();
+    }
+    skip(64 * STEADY_MS);
+    world.until(() => world.host(first).status().role === 'leader', 'handover', 2 * STEADY_MS);
+    giveBack();
+    expectHandoverIn(2 * STEADY_MS);
+  });
+
+  test('waits anew after its voter was unfit for a moment', () => {
+    const { expectHandoverIn, skip, world } = startSkipping();
+    world.runMs(500);
+    skip(STEADY_MS / 2);
+    const slowDisk = vi.spyOn(peersOf(world), 'slowDiskMsOf').mockReturnValue(200);
+    world.runMs(300);
+    slowDisk.mockRestore();
+    expectHandoverIn(STEADY_MS);
+  });
+
+  test('waits anew after another replica has led for a moment', () => {
+    const { expectHandoverIn, leader, second, skip, world } = startSkipping();
+    world.runMs(500);
+    skip(STEADY_MS / 2);
+    for (const to of [second, leader]) {
+      world.runMs(300);
+      world.host(world.leader).transferLeadership(to, () => undefined);
+      world.until(() => world.host(to).status().role === 'leader', 'transfer');
+    }
+    expectHandoverIn(STEADY_MS);
+  });
+
+  test('does not interrupt a change of the members', () => {
+    const { asked, first, replica, skip, world } = startSkipping();
+    world.runMs(500);
+    const isIdle = vi.spyOn(replica.members.change, 'isIdle', 'get').mockReturnValue(false);
+    skip(STEADY_MS);
+    world.runMs(500);
+    expect(asked()).toEqual([]);
+    isIdle.mockRestore();
+    world.runMs(500);
+    expect(asked()).toEqual([first]);
+  });
+
+  test('does not interrupt a transfer to another voter', () => {
+    const { asked, leader, lose, second, skip, world } = startSkipping();
+    world.runMs(500);
+    lose(leader, second, 'takeOver');
+    world.host(leader).transferLeadership(second, () => undefined);
+    world.until(() => asked().length > 0, 'transfer');
+    skip(STEADY_MS);
+    world.runMs(220);
+    expect(asked()).toEqual([second]);
   });
 });
 

@@ -1,6 +1,7 @@
 /** A command changes the times of leases together with whatever else it changes, or not at all. */
 import { expect, test } from 'vitest';
 import { applyCommand } from '../../../src/kv/apply-command.ts';
+import { MAX_DEFERRED_ANSWERS } from '../../../src/kv/deferred-writes.ts';
 import { HASH_BYTES } from '../../../src/kv/idempotency.ts';
 import { NO_TIMERS } from '../../../src/kv/leases/lease-timers.ts';
 import { leaseKey, lockKey } from '../../../src/kv/leases/lease-records.ts';
@@ -51,6 +52,35 @@ test.each([
   world.runMs(1_000);
   expect(write(RENEW, 'once')).toBe(answer);
   expect(secondsLeft(leaseKey(1))).toBe(seconds);
+});
+
+test.each([
+  ['is the last that waits for a revision', MAX_DEFERRED_ANSWERS - 1, 0],
+  ['makes a revision', MAX_DEFERRED_ANSWERS, 1],
+])('a renewal extends its lease if its response %s', (_, waiting, revisions) => {
+  const { secondsLeft, world, write } = alone();
+  write(GRANT);
+  const { revision } = world.store(1);
+  for (let at = 0; at < waiting; at += 1) write(RENEW, `earlier ${at}`);
+  world.runMs(1_000);
+  expect(write(RENEW, 'once')).toBe('leaseRenewed');
+  expect(world.store(1).revision - revision).toBe(revisions);
+  expect(secondsLeft(leaseKey(1))).toBe(2);
+});
+
+test('a renewal lasts although another command follows it in its slot', async () => {
+  const { apply, clock, store } = await replicaAt(NEWEST_LEVEL);
+  await apply(GRANT);
+  clock.timeMs = 1_000;
+  await apply(RENEW, put('brief', { type: 'ttl', ttlMs: TTL_MS }), put('plain'));
+  expect(store.timers.get(1)?.untilMs).toBe(1_000 + TTL_MS);
+});
+
+test('a key under a quota ends', () => {
+  const { secondsLeft, write } = alone();
+  write({ type: 'quotaSet', prefix: 'team/', maxKeys: 5, maxBytes: undefined });
+  write(put('team/a', { type: 'ttl', ttlMs: TTL_MS }));
+  expect(secondsLeft('team/a')).toBe(2);
 });
 
 test('a lock ends that was passed on while its keys left a quota', () => {

@@ -1,8 +1,12 @@
 /** A repeatable write that changes no key makes no revision, but its answer is still remembered. */
 import { describe, expect, test } from 'vitest';
+import { encodeAnswer } from '../../../src/kv/answer-codec.ts';
 import type { CommandAnswer } from '../../../src/kv/answer.ts';
 import type { Operation } from '../../../src/kv/operation.ts';
-import { MAX_DEFERRED_ANSWERS } from '../../../src/kv/deferred-writes.ts';
+import {
+  MAX_DEFERRED_ANSWER_BYTES,
+  MAX_DEFERRED_ANSWERS,
+} from '../../../src/kv/deferred-writes.ts';
 import type { WriteOutcome } from '../../../src/replica/outcomes.ts';
 import { CalmWorld, Pending, put } from '../calm-world.ts';
 
@@ -68,6 +72,22 @@ describe('a command that changes no key', () => {
     world.answered(world.write(world.leader, put('next')));
     world.until(() => new Set(hashes(world)).size === 1, 'a common hash');
     expect(answer(world, 'b', REMOVE)).toMatchObject({ type: 'replayed', revision: 21 });
+  });
+
+  test.each([0, 1])('an answer of %i bytes above the limit makes as many revisions', (above) => {
+    const world = new CalmWorld(1).start();
+    const read: Operation = {
+      type: 'transaction',
+      guards: [],
+      whenMet: [{ type: 'get', key: 'a' }],
+    };
+    const answerBytes = (valueBytes: number): number => {
+      world.answered(world.write(1, put('a', 'x'.repeat(valueBytes))));
+      return encodeAnswer(answer(world, `${valueBytes}`, read)).length;
+    };
+    const bytes = MAX_DEFERRED_ANSWER_BYTES + above;
+    expect(answerBytes(500 + bytes - answerBytes(500))).toBe(bytes);
+    expect(world.host(1).revision).toBe(2 + above);
   });
 
   test('after enough such answers, one revision stores them all', () => {
