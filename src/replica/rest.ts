@@ -237,7 +237,9 @@ export class Rest {
       ({ id, priority = 0, role }) =>
         id === self ||
         !peers.isReachable(id) ||
-        (answersLeader(core, id) && role !== 'joining' && priority <= ownPriority),
+        (answersLeader(core, id) &&
+          role !== 'joining' &&
+          (role === 'nonVoting' || priority <= ownPriority)),
     );
     return areSettled && isNoopChosen(core) && isCalm();
   }

@@ -238,6 +238,15 @@ describe('local reads', () => {
   });
 });
 
+test('the priority of a member without a vote keeps nobody awake', () => {
+  const world = new CalmWorld(3, {}, 1).start();
+  world.add(4, 'nonVoting');
+  world.untilReady([4]);
+  expect(world.order({ type: 'priority', id: 4, priority: 1 }).type).toBe('changed');
+  world.runMs(SETTLED_MS);
+  expect(resting(world)).toEqual([1, 2, 3, 4]);
+});
+
 test('with read leases nobody rests', () => {
   expect(resting(idleWorld({ core: { ...core, leaseGrantMs: 300 } }))).toEqual([]);
   const world = idleWorld();
