@@ -41,7 +41,9 @@ function rightsOf(state: Engine): LaterRights {
     const item = stored.item(key);
     return item === undefined ? [] : [[key, item] as const];
   });
-  const clock = { wallMs: WALL_MS + state.timeMs };
+  // It had been idle for a while when it was saved.
+  const clusterMs = state.timeMs + 500;
+  const clock = { wallMs: WALL_MS + clusterMs, clusterMs };
   return { rights: { records: new Map(items), timeMs: state.timeMs, clock } };
 }
 

@@ -44,11 +44,15 @@ function leaderOf(world: ServiceWorld): string {
   return typeof leader === 'string' ? leader : text(leader.kv?.key);
 }
 
-/** Drops all history so far. */
-function compact(world: ServiceWorld): void {
-  world.put('other');
-  world.write({ type: 'compact', revision: world.put('other') });
-  world.settle();
+/** Only a flush deletes history. */
+function dropHistory(world: ServiceWorld): void {
+  const revision = world.put('other');
+  const store = world.cluster.store(world.cluster.leader);
+  for (let round = 0; round < 3; round += 1) {
+    world.put('other');
+    world.settle();
+  }
+  expect(store.oldestRevision).toBeGreaterThanOrEqual(revision);
 }
 
 describe('a lock', () => {
@@ -253,15 +257,17 @@ test('of keys that join a queue in one transaction, the first in key order leads
   expect(leaderOf(world)).toBe('job/a');
 });
 
-describe('after a compaction', () => {
+describe('once the history of a queue is gone', () => {
+  const history = { historyRevisions: 1 };
+
   test('a contender waits for a key that has joined before it', () => {
-    const world = new ServiceWorld();
+    const world = new ServiceWorld({ history });
     const at = world.cluster.leader;
     lock(world, world.grant(1), { at });
     // This waiter keeps the order of the queue at the follower, and the next key does not wake it.
     const waiter = lock(world, world.grant(2));
     world.put('job/joined');
-    compact(world);
+    dropHistory(world);
     const late = lock(world, world.grant(3));
     for (const key of ['job/1', 'job/2']) unlock(world, key);
     expect(keysOf(waiter, late)).toEqual(['job/2', '']);
@@ -270,11 +276,11 @@ describe('after a compaction', () => {
   });
 
   test('a leader that has left does not lead', () => {
-    const world = new ServiceWorld();
+    const world = new ServiceWorld({ history });
     for (const key of ['job/a', 'job/b']) world.put(key);
     lock(world, world.grant(1));
     world.delete('job/a');
-    compact(world);
+    dropHistory(world);
     expect(leaderOf(world)).toBe('job/b');
   });
 
@@ -282,13 +288,13 @@ describe('after a compaction', () => {
     ['the next leader', 'job/a', ['a', 'b']],
     ['the same leader only once', 'job/b', ['a']],
   ])('a slow observer gets %s', (_, leaving, values) => {
-    const world = new ServiceWorld();
+    const world = new ServiceWorld({ history });
     for (const value of ['a', 'b']) world.put(`job/${value}`, value);
     const observer = world.begin('Observe', { name });
     observer.isReading = false;
     world.settle();
     world.delete(leaving);
-    compact(world);
+    dropHistory(world);
     observer.readOn();
     world.settle();
     expect(observer.responses.map(({ kv }) => text(kv?.value))).toEqual(values);
@@ -296,7 +302,10 @@ describe('after a compaction', () => {
 
   test('calls at a replica that needs a snapshot learn what they have missed', () => {
     const logMargins = { slots: 3, bytes: 1e9, ageMs: 1e9, chainBytes: 0, heldBytes: 0 };
-    const world = new ServiceWorld({ replicaLimits: { trimMs: 10, flushMs: 10, logMargins } });
+    const world = new ServiceWorld({
+      history,
+      replicaLimits: { trimMs: 10, flushMs: 10, logMargins },
+    });
     world.put('job/first');
     const waiter = lock(world, world.grant(1));
     const observer = world.begin('Observe', { name: bytes('boss') });
@@ -304,7 +313,7 @@ describe('after a compaction', () => {
     world.isolate(world.follower);
     world.delete('job/first');
     world.put('boss/a', 'a');
-    for (let round = 0; round < 4; round += 1) compact(world);
+    for (let round = 0; round < 2; round += 1) dropHistory(world);
     world.heal();
     world.until(() => waiter.call.isOver && observer.responses.length > 0, 5_000);
     expect(world.cluster.store(world.follower).base).toBeGreaterThan(0);
