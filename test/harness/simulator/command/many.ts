@@ -55,7 +55,9 @@ export async function runMany(request: ManyWorldsRequest): Promise<number> {
     process.stdout.write(`stopped after ${MAX_FAILURES} failures\n`);
   }
   if (isIncomplete(tally, request))
-    process.stdout.write('a run of this length must reach every probe and every pair\n');
+    process.stdout.write(
+      'a run of this length must reach every probe and every pair, and those of rests often\n',
+    );
   return statusOf(tally, request);
 }
 
@@ -69,7 +71,7 @@ function shrinkEach(failed: readonly SeedReport[], request: ManyWorldsRequest): 
   }
 }
 
-/** 1 if no world was run, one failed, or a nightly run missed a probe or a pair. */
+/** 1 if no world was run, one failed, or a nightly run missed a probe or a pair, or rested too little. */
 export function statusOf(tally: Tally, goal: RunGoal): 0 | 1 {
   const isGood = tally.seeds > 0 && tally.failed.length === 0 && !isIncomplete(tally, goal);
   return isGood ? 0 : 1;
@@ -79,7 +81,7 @@ function isIncomplete(tally: Tally, { change, minutes = 0, seeds = 0 }: RunGoal)
   const isNightly = minutes >= NIGHTLY_MINUTES || seeds >= NIGHTLY_SEEDS;
   // Most probes need the other kinds of world.
   const probes = change?.isSwarm ? [] : tally.missedProbes;
-  return isNightly && probes.length + tally.missedPairs.length > 0;
+  return isNightly && probes.length + tally.missedPairs.length + tally.rareInRest.length > 0;
 }
 
 class Dealer {

@@ -1,5 +1,5 @@
 /** Adds up the results of many worlds, and formats the summary. */
-import { PROBES } from '../probes/probes.ts';
+import { PROBES, type ProbeName } from '../probes/probes.ts';
 import { POSSIBLE_PAIRS } from '../swarm/features.ts';
 import type { SeedReport } from './seed-run.ts';
 
@@ -11,6 +11,11 @@ const MAX_NAMED = 20;
 
 /** The summary names this many of the probes that the fewest worlds reached. */
 const RAREST = 5;
+
+/** Resting is the default, so one seed in this many must reach each of these. */
+const REST_IN = 50;
+const REST_PROBES: readonly ProbeName[] = ['memberChangeInRest', 'snapshotInRest'];
+const REST_PAIRS = POSSIBLE_PAIRS.filter((pair) => pair.endsWith(' + rests'));
 
 export class Tally {
   readonly failed: SeedReport[] = [];
@@ -53,6 +58,19 @@ export class Tally {
     return POSSIBLE_PAIRS.filter((pair) => !this.#pairs.has(pair));
   }
 
+  /** What too few seeds reached in a rest. */
+  get rareInRest(): readonly string[] {
+    const rare = [...this.#inRest].filter(([, worlds]) => worlds * REST_IN < this.seeds);
+    return rare.map(([name]) => name);
+  }
+
+  get #inRest(): ReadonlyMap<string, number> {
+    return new Map([
+      ...REST_PROBES.map((name) => [name, this.#probes.get(name) ?? 0] as const),
+      ...REST_PAIRS.map((name) => [name, this.#pairs.get(name) ?? 0] as const),
+    ]);
+  }
+
   /**
    * Seeds that neither passed nor failed, because the linearizability search reached its limits.
    */
@@ -93,6 +111,8 @@ export class Tally {
       ['rarest', rarestOf(this.#probes)],
       ['pairs', `${this.#pairs.size} active together, ${missedPairs.length} missed`],
       ['rare pairs', rarestOf(this.#pairs)],
+      ['rests', `${this.rareInRest.length} of these in fewer than one seed in ${REST_IN}:`],
+      ['', rarestOf(this.#inRest, Infinity)],
     ];
     const lines = rows.map(([name = '', value = '']) => `${name.padEnd(12)}${value}`);
     const probes = Object.entries(PROBES)
@@ -104,9 +124,9 @@ export class Tally {
 }
 
 /** Shows what a run could miss by chance, so that the worlds can be changed first. */
-function rarestOf(counts: ReadonlyMap<string, number>): string {
+function rarestOf(counts: ReadonlyMap<string, number>, most = RAREST): string {
   const rarest = [...counts].toSorted(([a, m], [b, n]) => m - n || a.localeCompare(b));
-  const named = rarest.slice(0, RAREST).map(([name, worlds]) => `${name} (${grouped(worlds)})`);
+  const named = rarest.slice(0, most).map(([name, worlds]) => `${name} (${grouped(worlds)})`);
   return named.join(', ') || 'none';
 }
 

@@ -21,7 +21,8 @@ import {
   reasonsOf,
 } from '../replica/replica-status.ts';
 import { addressOf, type SimulatedReplica } from '../replica/simulated-replica.ts';
-import { has } from '../swarm/features.ts';
+import { has, mayRest } from '../swarm/features.ts';
+import { awaitRest } from '../swarm/lull.ts';
 import type { Operator } from '../swarm/operator.ts';
 import { ForkClients, putOf } from './fork-clients.ts';
 import { FIRST, ForkGhost, SECOND } from './fork-ghost.ts';
@@ -200,6 +201,7 @@ export class ForkWorld {
     record('phase', `the histories meet; the trouble of the voters: ${trouble}`);
     // Their states must be on their disks, since a log may not be readable afterwards.
     this.#director.wait(1_000);
+    if (mayRest(plan)) awaitRest(this.#world, [...this.#reset, ...this.#winners], random);
     const lateOnes = { late: this.#reset, oneByOne: without(voters, ...this.#losers) }[trouble];
     // A restart that the last storm has scheduled must not complete the majority early.
     for (const replica of lateOnes ?? []) replica.retire();

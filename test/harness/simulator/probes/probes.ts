@@ -37,6 +37,8 @@ export const PROBES = {
   writeInRest: 'a resting replica was asked to vote',
   wokenByPeer: 'a resting replica was woken by another',
   campaignCheckInRest: 'a replica that had missed every wake-up was asked about a campaign',
+  memberChangeInRest: 'a resting cluster took an order to add, promote, replace or remove a member',
+  snapshotInRest: 'a replica installed a snapshot while its leader rested',
   // Leaders
   staleAccepted: 'a vote arrived for a ballot that is over',
   acceptedAfterChosen: 'a vote arrived for a slot that was already chosen',
@@ -382,12 +384,16 @@ export const PROBES = {
 export type ProbeName = keyof typeof PROBES;
 
 export class Probes {
-  readonly #reached = new Set<ProbeName>();
+  readonly #reached = new Map<ProbeName, number>();
   #recent: Set<ProbeName> | undefined;
 
   reached(name: ProbeName): void {
-    this.#reached.add(name);
+    this.#reached.set(name, this.countOf(name) + 1);
     this.#recent?.add(name);
+  }
+
+  countOf(name: ProbeName): number {
+    return this.#reached.get(name) ?? 0;
   }
 
   /** The probes that were reached since the last call. */
@@ -398,7 +404,7 @@ export class Probes {
   }
 
   get names(): readonly ProbeName[] {
-    return [...this.#reached];
+    return [...this.#reached.keys()];
   }
 }
 

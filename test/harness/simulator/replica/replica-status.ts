@@ -81,3 +81,7 @@ export function hasGap({ host }: SimulatedReplica): boolean {
 export function needsState(replica: SimulatedReplica): boolean {
   return hasGap(replica) || (replica.host?.replica?.log.floor ?? 0) > 0;
 }
+
+export function leadsRest(replica: SimulatedReplica): boolean {
+  return replica.host?.replica?.isResting === true && isLeading(replica);
+}

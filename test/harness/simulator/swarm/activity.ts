@@ -12,7 +12,7 @@ import type { SimulatedReplica } from '../replica/simulated-replica.ts';
 import { type Feature, FEATURES, has, type Pair, pairsOf } from './features.ts';
 
 /** Two features count as together if both show within one interval of this length. */
-const INTERVAL_MS = 500;
+export const INTERVAL_MS = 500;
 
 /** A state of any running replica, or probes of which one must have been reached in the interval. */
 type Evidence = ((replica: Replica, machine: SimulatedReplica) => boolean) | readonly ProbeName[];
@@ -28,7 +28,13 @@ const EVIDENCE: Readonly<Record<Feature, Evidence>> = {
     ),
   followerQuorums: ['readCollected', 'voteBeforeProposal'],
   transfers: ['transferOrdered'],
-  memberChanges: ['orderedMove', 'orderedPromote', 'orderedRemove', 'orderedReplace'],
+  memberChanges: [
+    'memberChangeInRest',
+    'orderedMove',
+    'orderedPromote',
+    'orderedRemove',
+    'orderedReplace',
+  ],
   rejoins: ['rejoinUnderWay'],
   upgrade: ({ core }, machine) => !isOld(machine) && levelOf(core.membership) < NEWEST_LEVEL,
   forks: ['forkUnderWay'],
@@ -46,6 +52,7 @@ const EVIDENCE: Readonly<Record<Feature, Evidence>> = {
 export function watchPairs({ plan, probes, replicas, time }: HealedWorld): ReadonlySet<Pair> {
   const pairs = new Set<Pair>();
   const drawn = FEATURES.filter((feature) => has(plan, feature));
+  let wasResting = false;
   const look = (): void => {
     const recent = probes.takeRecent();
     const active = drawn.filter((feature) => {
@@ -53,7 +60,10 @@ export function watchPairs({ plan, probes, replicas, time }: HealedWorld): Reado
       if (typeof evidence !== 'function') return evidence.some((probe) => recent.has(probe));
       return replicas.some((one) => one.host?.replica && evidence(one.host.replica, one));
     });
-    for (const pair of pairsOf(active)) pairs.add(pair);
+    // Much of what meets a rest ends it, so a rest at the start of the interval counts too.
+    const met = drawn.filter((one) => active.includes(one) || (one === 'rests' && wasResting));
+    wasResting = active.includes('rests');
+    for (const pair of pairsOf(met)) pairs.add(pair);
     time.after(INTERVAL_MS, look);
   };
   look();

@@ -33,7 +33,6 @@ export type Pair = `${Feature} + ${Feature}`;
 const IMPOSSIBLE: { readonly [Name in Pair]?: string } = {
   'memberLeases + rests': 'heartbeats renew read leases',
   'leaderLease + rests': 'heartbeats renew read leases',
-  'upgrade + rests': 'the older level has no rests',
 };
 
 export const POSSIBLE_PAIRS: readonly Pair[] = pairsOf(FEATURES).filter(
@@ -43,9 +42,15 @@ export const POSSIBLE_PAIRS: readonly Pair[] = pairsOf(FEATURES).filter(
 export function drawFeatures(seed: number): readonly Feature[] {
   const random = new RandomStreams(seed).of('features');
   const drawn = FEATURES.filter(() => random.chance(0.5));
+  const leaseless = drawn.filter((one) => one !== 'memberLeases' && one !== 'leaderLease');
   // With read leases nobody rests, so most worlds that drew both do without the leases.
-  if (!drawn.includes('rests') || random.chance(0.25)) return drawn;
-  return drawn.filter((feature) => feature !== 'memberLeases' && feature !== 'leaderLease');
+  if (drawn.includes('rests')) return random.chance(0.25) ? drawn : leaseless;
+  // Resting is the default, so most worlds that could rest do.
+  return leaseless.length === drawn.length && random.chance(0.75) ? [...drawn, 'rests'] : drawn;
+}
+
+export function mayRest(plan: { readonly features?: readonly Feature[] }): boolean {
+  return has(plan, 'rests') && !has(plan, 'memberLeases') && !has(plan, 'leaderLease');
 }
 
 /** `features` must be in the order of `FEATURES`. */

@@ -17,7 +17,7 @@ import type { HealedWorld } from '../liveness/healed-world.ts';
 import { neededOf } from '../plan/plan.ts';
 import type { Random } from '../random.ts';
 import { CLOSE_MS } from '../replica/launcher.ts';
-import { epochOf, isLeading, isReady } from '../replica/replica-status.ts';
+import { epochOf, isLeading, isReady, leadsRest } from '../replica/replica-status.ts';
 import { addressOf, NEW_VERSION, type SimulatedReplica } from '../replica/simulated-replica.ts';
 import { has } from './features.ts';
 import { drawQuorums } from './swarm-plan.ts';
@@ -26,6 +26,7 @@ import type { Weather } from './weather.ts';
 const AGAIN_MS = 300;
 /** An order to a replica that crashes gets no response. */
 const GIVE_UP_MS = 10_000;
+const MEMBER_CHANGES = new Set<RequestedChange['type']>(['add', 'promote', 'replace', 'remove']);
 
 type Options = Pick<Member, 'role' | 'priority' | 'readLeaseMs'>;
 
@@ -228,7 +229,7 @@ export class Operator {
 
   /** Repeats an order at any ready member until it has taken effect. */
   #order(order: RequestedChange, isDone: (now: Membership) => boolean): void {
-    const { record, time } = this.#world;
+    const { probes, record, time } = this.#world;
     if (isDone(this.membership)) return;
     record('phase', `the operator orders ${JSON.stringify(order)}`);
     let [againMs, last] = [0, 'no response'];
@@ -237,7 +238,9 @@ export class Operator {
       const at = this.#random.pick(this.members);
       if (time.nowMs() < againMs || !isReady(at)) return false;
       againMs = time.nowMs() + GIVE_UP_MS;
+      const isInRest = MEMBER_CHANGES.has(order.type) && this.members.some(leadsRest);
       at.host?.changeMembership(order, false, (outcome) => {
+        if (isInRest && outcome.type === 'changed') probes.reached('memberChangeInRest');
         againMs = outcome.type === 'changed' ? Infinity : time.nowMs() + AGAIN_MS;
         last = JSON.stringify(outcome);
       });

@@ -7,7 +7,7 @@ import { UNBOUNDED } from '../plan/replica-limits.ts';
 import { withLeases, withRests } from '../plan/special-worlds.ts';
 import { withState } from '../plan/state-worlds.ts';
 import type { Random, RandomStreams } from '../random.ts';
-import { type Feature, has } from './features.ts';
+import { type Feature, has, mayRest } from './features.ts';
 
 /** Priorities and rejoins take seconds at any pace, so long ticks keep a world cheap. */
 const PACES = [1, 2, 5, 5, 5, 5, 5, 5] as const;
@@ -15,6 +15,8 @@ const PACES = [1, 2, 5, 5, 5, 5, 5, 5] as const;
 const STRANGERS = 3;
 /** The longest read lease of a member, in election timeouts. */
 const MAX_LEASE_TIMEOUTS = 5;
+/** Nobody rests just before an expiry, so worlds that rest add this to each TTL. */
+const RESTFUL_TTL_MS = 4_000;
 
 /** Only the operator changes the members or destroys data, since only it knows what is spare. */
 const LEFT_TO_OPERATOR = {
@@ -39,7 +41,8 @@ export function swarmPlan(
   const random = streams.of('swarm');
   const when = (feature: Feature, value: number): number => (has(asked, feature) ? value : 0);
   const drawnSize = random.pick([1, 2, 3, 3, 3, 3, 3, 3, 4, 4, 5, 5]);
-  const replicas = asked.replicas ?? size ?? drawnSize;
+  // Too few worlds could otherwise spare a voter for a snapshot, a rejoin or a fork in a rest.
+  const replicas = asked.replicas ?? size ?? Math.max(drawnSize, mayRest(asked) ? 3 : 1);
   const thinkMs = random.pick([500, 1_500]);
   const usual = { ...drawPlan(streams.of('plan'), { replicas, paces: PACES }), thinkMs };
   const hasLeases = has(asked, 'memberLeases') || has(asked, 'leaderLease');
@@ -53,7 +56,8 @@ export function swarmPlan(
     thinkMs,
     clients: random.between(1, 2),
     keys: random.between(3, 6),
-    strangers: STRANGERS,
+    // The lull before the clients start may take one more (lull.ts).
+    strangers: STRANGERS + Number(mayRest(asked)),
     // A message that outlived a storm by much would be a new fault.
     duplicateMs: Math.min(plan.duplicateMs, 500),
     slowMs: Math.min(plan.slowMs, 500),
@@ -68,6 +72,7 @@ export function swarmPlan(
     hasExpiringTokens: random.chance(0.5),
     ...(has(asked, 'quotas') ? { quotasEveryMs: 2 * thinkMs } : {}),
     leaseClients: when('locks', 2),
+    ttlsMs: plan.ttlsMs.map((ms) => ms + (mayRest(asked) ? RESTFUL_TTL_MS : 0)),
     watchers: when('watches', 2),
     extendedClients: when('etcdOperations', 1),
   };
@@ -88,18 +93,25 @@ function drawSettings(random: Random, drawn: ReplicaLimits, asked: Partial<Plan>
   const { openBytes, openSlots } = real.core;
   const leaseGrantMs = has(asked, 'leaderLease') ? drawn.core.leaseGrantMs : 0;
   const shortLog = { ...real.logMargins, slots: random.pick([1, 3, 10]), chainBytes: 0 };
-  const flushMs = random.pick([10, 100, 1_000, 1_000, 30_000]);
+  const drawnFlushMs = random.pick([10, 100, 1_000, 1_000, 30_000]);
+  // A log is trimmed only after a flush, for which a lull does not wait long.
+  const isTrimmedInLull = mayRest(asked) && has(asked, 'snapshots');
+  const flushMs = isTrimmedInLull ? Math.min(drawnFlushMs, real.flushMs) : drawnFlushMs;
+  const { heartbeatTicks } = drawn.core;
+  // A follower whose timeout is hardly longer than a heartbeat interval is never calm.
+  const isRestless = mayRest(asked) && drawn.core.leaderTimeoutTicks < 3 * heartbeatTicks;
+  const leaderTimeoutTicks = isRestless ? 6 * heartbeatTicks : drawn.core.leaderTimeoutTicks;
   return {
     ...real,
-    core: { ...drawn.core, openBytes, openSlots, leaseGrantMs },
+    core: { ...drawn.core, openBytes, openSlots, leaseGrantMs, leaderTimeoutTicks },
     tickMs: drawn.tickMs,
     restMs: drawn.restMs,
     requestSweepMs: drawn.requestSweepMs,
     slotBytes: drawn.slotBytes,
     maxTimeoutFactor: drawn.maxTimeoutFactor,
-    noLeaderMs: Math.max(real.noLeaderMs, 2 * drawn.core.leaderTimeoutTicks * drawn.tickMs),
+    noLeaderMs: Math.max(real.noLeaderMs, 2 * leaderTimeoutTicks * drawn.tickMs),
     flushMs,
-    quietFlushMs: flushMs <= real.flushMs ? real.quietFlushMs : 0,
+    quietFlushMs: flushMs <= real.flushMs && !isTrimmedInLull ? real.quietFlushMs : 0,
     distantMs: has(asked, 'followerQuorums') ? 0 : UNBOUNDED,
     logMargins: has(asked, 'snapshots') ? shortLog : real.logMargins,
     snapshots: { ...real.snapshots, chunkBytes: random.pick([1_000, real.snapshots.chunkBytes]) },

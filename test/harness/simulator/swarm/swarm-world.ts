@@ -13,7 +13,8 @@ import type { HealedWorld } from '../liveness/healed-world.ts';
 import type { Random } from '../random.ts';
 import { haveAppliedTheSame } from '../replica/replica-status.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
-import { type Feature, has } from './features.ts';
+import { type Feature, has, mayRest } from './features.ts';
+import { Lull } from './lull.ts';
 import { Operator } from './operator.ts';
 import { Outages } from './outages.ts';
 import { Unworkable, Weather } from './weather.ts';
@@ -22,6 +23,8 @@ import { Unworkable, Weather } from './weather.ts';
 const CHORE_TIMEOUTS = 8;
 const STORM_TIMEOUTS = 10;
 const MIN_CHORE_MS = 3_000;
+/** In a world that rests, the clients have this long before the first fault. */
+const RESTFUL_MS = 5_000;
 
 export class SwarmWorld {
   readonly #world: HealedWorld;
@@ -59,9 +62,10 @@ export class SwarmWorld {
     record('phase', `the features: ${plan.features?.join(' ')}`);
     weather.start();
     operator.setUp();
+    if (mayRest(plan)) this.#lull();
     clients.start();
     this.#startChores();
-    weather.wait(plan.thinkMs);
+    weather.wait(mayRest(plan) ? RESTFUL_MS : plan.thinkMs);
     const outages = new Outages(this.#world, weather, operator);
     const inAnyWeather = (task: () => void) => () => {
       if (random.chance(0.5)) this.#storm();
@@ -85,6 +89,29 @@ export class SwarmWorld {
     }
   }
 
+  /** The clients start in the last rest. */
+  #lull(): void {
+    const [operator, random] = [this.#operator, this.#random];
+    const lull = new Lull(this.#world, this.#weather, operator);
+    const tasks: readonly (readonly [Feature, () => void])[] = [
+      ['memberChanges', () => lull.changeMembers()],
+      ['snapshots', () => lull.installSnapshot()],
+      ['rejoins', () => operator.replaceVolumes()],
+      ['transfers', () => this.#transfer(random.pick(operator.members), random)],
+      ['backups', () => this.#backUp(random.pick(operator.members), () => undefined)],
+    ];
+    for (const [feature, task] of random.shuffle(tasks))
+      if (has(this.#world.plan, feature) && lull.begin()) task();
+    if (has(this.#world.plan, 'upgrade') && lull.begin()) operator.restart();
+    lull.begin();
+  }
+
+  #transfer({ host }: SimulatedReplica, random: Random): void {
+    host?.transferLeadership(random.pick(this.#operator.members).id, ({ type }) => {
+      if (type === 'transferred') this.#world.probes.reached('transferOrdered');
+    });
+  }
+
   #storm(): void {
     this.#weather.storm(this.#random.between(2, STORM_TIMEOUTS) * this.#weather.bounds.timeoutMs);
   }
@@ -92,11 +119,7 @@ export class SwarmWorld {
   #startChores(): void {
     const { probes } = this.#world;
     this.#every('backups', (at) => this.#backUp(at, () => undefined));
-    this.#every('transfers', ({ host }, random) => {
-      host?.transferLeadership(random.pick(this.#operator.members).id, ({ type }) => {
-        if (type === 'transferred') probes.reached('transferOrdered');
-      });
-    });
+    this.#every('transfers', (at, random) => this.#transfer(at, random));
     this.#every('memberChanges', ({ host, id }, random) => {
       host?.changeMembership(drawMove(random, id), false, ({ type }) => {
         if (type === 'changed') probes.reached('orderedMove');

@@ -102,6 +102,19 @@ describe('the exit status', () => {
     }
     expect(statusOf(missing, { seeds: 19_999, minutes: 59 })).toBe(0);
   });
+
+  test('is 1 if fewer than one seed in 50 of such a run reach a pair or a probe of rests', () => {
+    const nightly = { seeds: 20_000, minutes: undefined };
+    const complete = report(0, { probes: all, pairs: POSSIBLE_PAIRS });
+    const tally = tallied(complete, ...Array.from({ length: 49 }, (_, at) => report(at + 1)));
+    expect(statusOf(tally, nightly)).toBe(0);
+    const probes = all.filter((name) => name !== 'snapshotInRest');
+    const pairs = POSSIBLE_PAIRS.filter((pair) => pair !== 'memberChanges + rests');
+    tally.take(report(50, { probes, pairs }));
+    expect(statusOf(tally, nightly)).toBe(1);
+    expect(tally.rareInRest).toEqual(['snapshotInRest', 'memberChanges + rests']);
+    expect(tally.text(1, 1)).toContain('memberChanges + rests (1), snapshotInRest (1), ');
+  });
 });
 
 test('the progress shows the remaining time, by seeds or by minutes', () => {
