@@ -1,5 +1,5 @@
 /** A repeatable write that changes no key makes no revision, but its answer is still remembered. */
-import { describe, expect, test } from 'vitest';
+import { assert, describe, expect, test } from 'vitest';
 import { encodeAnswer } from '../../../src/kv/answer-codec.ts';
 import type { CommandAnswer } from '../../../src/kv/answer.ts';
 import type { Operation } from '../../../src/kv/operation.ts';
@@ -83,7 +83,9 @@ describe('a command that changes no key', () => {
     };
     const answerBytes = (valueBytes: number): number => {
       world.answered(world.write(1, put('a', 'x'.repeat(valueBytes))));
-      return encodeAnswer(answer(world, `${valueBytes}`, read)).length;
+      const found = answer(world, `${valueBytes}`, read);
+      assert(found.type === 'transaction');
+      return encodeAnswer(found).length;
     };
     const bytes = MAX_DEFERRED_ANSWER_BYTES + above;
     expect(answerBytes(500 + bytes - answerBytes(500))).toBe(bytes);

@@ -201,7 +201,8 @@ export class ForkWorld {
     record('phase', `the histories meet; the trouble of the voters: ${trouble}`);
     // Their states must be on their disks, since a log may not be readable afterwards.
     this.#director.wait(1_000);
-    if (mayRest(plan)) awaitRest(this.#world, [...this.#reset, ...this.#winners], random);
+    const second = [...this.#reset, ...this.#winners];
+    if (mayRest(plan) && awaitRest(this.#world, second, random)) probes.reached('forkUnderWay');
     const lateOnes = { late: this.#reset, oneByOne: without(voters, ...this.#losers) }[trouble];
     // A restart that the last storm has scheduled must not complete the majority early.
     for (const replica of lateOnes ?? []) replica.retire();

@@ -91,6 +91,7 @@ export class SwarmWorld {
 
   /** The clients start in the last rest. */
   #lull(): void {
+    const { clients, plan } = this.#world;
     const [operator, random] = [this.#operator, this.#random];
     const lull = new Lull(this.#world, this.#weather, operator);
     const tasks: readonly (readonly [Feature, () => void])[] = [
@@ -98,11 +99,12 @@ export class SwarmWorld {
       ['snapshots', () => lull.installSnapshot()],
       ['rejoins', () => operator.replaceVolumes()],
       ['transfers', () => this.#transfer(random.pick(operator.members), random)],
+      ['followerQuorums', () => operator.members.forEach((at) => clients.read(at, 'linearizable'))],
       ['backups', () => this.#backUp(random.pick(operator.members), () => undefined)],
     ];
     for (const [feature, task] of random.shuffle(tasks))
-      if (has(this.#world.plan, feature) && lull.begin()) task();
-    if (has(this.#world.plan, 'upgrade') && lull.begin()) operator.restart();
+      if (has(plan, feature) && lull.begin()) task();
+    if (has(plan, 'upgrade') && lull.begin()) operator.restart();
     lull.begin();
   }
 
