@@ -3,6 +3,7 @@
  * Nothing fails for a client that only waits for changes, so the ports have to send it away.
  */
 import type { ReplicaApi } from '../host/api.ts';
+import { hasCode } from '../notices/notice.ts';
 
 /** Counts checks rather than time, so that a process that was paused gets a chance to recover. */
 const FAILED_CHECKS = 3;
@@ -20,7 +21,7 @@ export class Outage {
 
   /** Call it once a second. */
   check(): void {
-    this.#failedChecks = this.#replica.status().ready ? 0 : this.#failedChecks + 1;
+    this.#failedChecks = this.#seesChanges ? 0 : this.#failedChecks + 1;
   }
 
   /**
@@ -28,11 +29,20 @@ export class Outage {
    * probably a reconnect with nowhere else to go, so it waits before it is sent away again.
    */
   endsWatchFromMs(nowMs: number, holdMs = WATCH_HOLD_MS): number {
-    return this.#replica.status().ready ? nowMs : nowMs + holdMs;
+    return this.#seesChanges ? nowMs : nowMs + holdMs;
   }
 
   /** Whether the replica is not ready, and has not been for two seconds or more. */
   get isOn(): boolean {
-    return this.#failedChecks >= FAILED_CHECKS && !this.#replica.status().ready;
+    return this.#failedChecks >= FAILED_CHECKS && !this.#seesChanges;
+  }
+
+  /** A leader that is busy with a long command will have its changes as soon as any replica. */
+  get #seesChanges(): boolean {
+    const { ready, reasonCodes, role } = this.#replica.status();
+    return (
+      ready ||
+      (role === 'leader' && reasonCodes.length === 1 && hasCode(reasonCodes, 'catching_up'))
+    );
   }
 }

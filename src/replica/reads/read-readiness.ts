@@ -1,12 +1,12 @@
 /**
- * Decides whether a follower can serve linearizable reads: its messages must reach the leader, and
- * it must apply chosen slots promptly. Lag is measured in time, not slots, because one slot can
- * take a minute over a slow link while a thousand can take a moment.
+ * Decides whether a replica can serve linearizable reads: it must apply chosen slots promptly, and a
+ * follower's messages must reach the leader. Lag is measured in time, not slots, because one slot
+ * can take a minute over a slow link, or to apply, while a thousand can take a moment.
  */
 import type { Slot } from '../../paxos/command.ts';
 import type { CoreState } from '../../paxos/core-state.ts';
 
-/** A follower that lags by more than this is not ready. Well below a request's default deadline. */
+/** A replica that lags by more than this is not ready. Well below a request's default deadline. */
 const MAX_LAG_MS = 2_000;
 /** How long a follower stays ready without the leader acknowledging a heartbeat response. */
 const MAX_UNHEARD_MS = 5_000;
@@ -16,11 +16,12 @@ const CONFIRMATION_HEARTBEATS = 3;
 export type ReadObstacle = 'behind' | 'unheard';
 
 export class ReadReadiness {
-  /** A sampled chosen slot. The time that it takes to be applied is the follower's lag. */
+  /** A sampled chosen slot. The time that it takes to be applied is the replica's lag. */
   #goal: { readonly slot: Slot; readonly sinceMs: number } | undefined;
-  /** Whether the follower is lagging. True at startup, and until a slot is applied in time. */
+  /** Whether the replica is lagging. True for a new follower, until a slot is applied in time. */
   #isBehind = true;
   #followsSinceMs: number | undefined;
+  #leads = false;
   readonly #tickMs: number;
 
   constructor(tickMs: number) {
@@ -28,16 +29,23 @@ export class ReadReadiness {
   }
 
   /**
-   * Why this follower cannot serve reads, if it cannot. Must also be called on each tick. `extraMs`
+   * Why this replica cannot serve reads, if it cannot. Must also be called on each tick. `extraMs`
    * extends the wait for the leader's acknowledgement.
    */
   check(core: CoreState, nowMs: number, extraMs: number): ReadObstacle | undefined {
     const { election, learner } = core;
-    if (election.leader === undefined) {
+    const leads = core.role.name === 'leader';
+    const isLeaderless = !leads && election.leader === undefined;
+    if (isLeaderless || leads !== this.#leads) {
       this.#goal = undefined;
-      this.#isBehind = true;
+      this.#isBehind = !leads;
       this.#followsSinceMs = undefined;
-      return undefined;
+      this.#leads = leads;
+    }
+    if (isLeaderless) return undefined;
+    if (leads) {
+      this.#timeGoal(core, nowMs);
+      return this.#isBehind ? 'behind' : undefined;
     }
     this.#followsSinceMs ??= nowMs;
     // The lag is unknown until the leader has announced which slots are chosen.

@@ -1,5 +1,7 @@
-/** A follower is ready only while it can serve reads. The simulator's narrow links test the lag. */
+/** A replica is ready only while it can serve reads. The simulator's narrow links test the lag. */
 import { expect, test } from 'vitest';
+import { Outage } from '../../../src/api/outage.ts';
+import { notice } from '../../../src/notices/notice.ts';
 import { ReadReadiness } from '../../../src/replica/reads/read-readiness.ts';
 import { CalmWorld } from '../calm-world.ts';
 
@@ -42,4 +44,28 @@ test.each([
     if (nowMs >= 1_000) seen.add(result);
   }
   expect([...seen]).toEqual([obstacle]);
+});
+
+test('a leader is not ready while one slot takes long to apply', () => {
+  const world = new CalmWorld().start();
+  const core = world.host(world.leader).replica?.core;
+  if (core === undefined) throw new Error('no leader runs');
+  const readiness = new ReadReadiness(10);
+  core.learner.chosenUpTo += 1;
+  const obstacles = [0, 2_000, 2_001].map((nowMs) => readiness.check(core, nowMs, 0));
+  core.learner.appliedUpTo = core.learner.chosenUpTo;
+  obstacles.push(readiness.check(core, 2_002, 0));
+  expect(obstacles).toEqual([undefined, undefined, 'behind', undefined]);
+});
+
+test.each([
+  ['leader', false],
+  ['follower', true],
+] as const)('a %s that is busy applying sends its watches away: %s', (role, isOn) => {
+  const world = new CalmWorld().start();
+  const reasonCodes = [notice('catching_up', { slot: 1, goal: 2 })];
+  const status = { ...world.host(world.leader).status(), ready: false, role, reasonCodes };
+  const outage = new Outage({ status: () => status });
+  for (let second = 0; second < 5; second += 1) outage.check();
+  expect(outage.isOn).toBe(isOn);
 });
