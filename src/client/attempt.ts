@@ -38,6 +38,18 @@ const OWN_CERTIFICATE =
 const NO_TLS = /:wrong version number:|type InvalidContentType/;
 const MS_PER_S = 1000;
 
+/**
+ * Error statuses that only executing a write can produce. Retries are deduplicated, so such a
+ * status also proves that no earlier attempt applied the write.
+ */
+export const DECIDED: ReadonlySet<number | undefined> = new Set([404, 409, 410, 412, 413]);
+
+/** Requires Synod's `outcome` field too, because the status alone may come from a proxy. */
+export function isDecided({ problem, status }: Failed): boolean {
+  const outcome = problem?.['outcome'];
+  return DECIDED.has(status) && outcome !== undefined && outcome !== 'unknown';
+}
+
 interface Unanswered {
   readonly cutoff: Cutoff;
   readonly endpoint: string;
@@ -46,18 +58,25 @@ interface Unanswered {
   readonly wasOvertaken: boolean;
 }
 
+/** The failure of an attempt that has had no response in time. */
+export function noAnswer({ cutoff, endpoint, limitMs, wasOvertaken }: Unanswered): Failed {
+  const advice = wasOvertaken ? '' : browserAdvice();
+  return {
+    code: 'no_answer',
+    detail: `${endpoint} did not respond within ${Math.round(limitMs)} ms${advice}`,
+    outcome: unsent.has(cutoff.signal) ? 'not_applied' : 'unknown',
+    retryable: true,
+    isSilent: true,
+    retryAfterMs: 0,
+  };
+}
+
 /** Classifies an attempt that timed out or whose connection failed. */
-export function failureOf(
-  error: unknown,
-  { cutoff, endpoint, limitMs, wasOvertaken }: Unanswered,
-): Failed {
+export function failureOf(error: unknown, unanswered: Unanswered): Failed {
+  const { cutoff, endpoint } = unanswered;
+  if (cutoff.signal.aborted) return { cause: error, ...noAnswer(unanswered) };
   const common = { isSilent: true, retryAfterMs: 0, cause: error, retryable: true } as const;
   const isUnsent = unsent.has(cutoff.signal);
-  if (cutoff.signal.aborted) {
-    const advice = wasOvertaken ? '' : browserAdvice();
-    const detail = `${endpoint} did not respond within ${Math.round(limitMs)} ms${advice}`;
-    return { ...common, code: 'no_answer', detail, outcome: isUnsent ? 'not_applied' : 'unknown' };
-  }
   const reason = error instanceof Error && error.cause instanceof Error ? error.cause : error;
   const code = isObject(reason) ? reason['code'] : undefined;
   const why = reason instanceof Error && reason.message !== '' ? reason.message : String(code);

@@ -4,13 +4,22 @@
  * Idempotent requests are retried: reads, and writes with an `Idempotency-Key`. Any other write is
  * retried only if the previous attempt definitely had no effect.
  */
-import { type Failed, failureOf, refusalOf, unsent } from './attempt.ts';
+import {
+  DECIDED,
+  type Failed,
+  failureOf,
+  isDecided,
+  noAnswer,
+  refusalOf,
+  unsent,
+} from './attempt.ts';
 import { Causes } from './cause.ts';
 import { Cutoff, pause } from './cutoff.ts';
 import { Debts } from './debts.ts';
 import { Endpoints } from './endpoints.ts';
 import { Aborted, errorOf, type Outcome } from './errors.ts';
 import type { Key } from './names.ts';
+import { OverdueAttempts, type Tried } from './overdue-attempts.ts';
 import { ReadinessProbes } from './readiness-probes.ts';
 import { BufferedResponse, StreamedResponse } from './responses.ts';
 import { TokenRotation } from './token-rotation.ts';
@@ -103,11 +112,6 @@ const TEMPORARY: ReadonlySet<number | undefined> = new Set([
   503,
   504,
 ]);
-/**
- * Error statuses that only executing a write can produce. Retries are deduplicated, so such a
- * status also proves that no earlier attempt applied the write.
- */
-const DECIDED: ReadonlySet<number | undefined> = new Set([404, 409, 410, 412, 413]);
 
 interface Outgoing {
   readonly endpoint: string;
@@ -127,11 +131,8 @@ interface Attempt<T> {
   /** Extra time granted to an attempt that has already connected when its timeout expires. */
   readonly extraMs: number;
   readonly read: Read<T>;
+  readonly endings: Endings;
 }
-
-type Tried<T> =
-  | { readonly type: 'succeeded'; readonly value: T }
-  | { readonly type: 'failed'; readonly failed: Failed };
 
 /** A lease or a lock that has not been released. */
 export interface Holder {
@@ -240,16 +241,23 @@ export class Requests {
     );
   }
 
-  async #untilResponse<T>(given: Request, read: Read<T>): Promise<T> {
+  #untilResponse<T>(given: Request, read: Read<T>): Promise<T> {
     const request = withKey(given);
+    // A wait for a lock has its own way to leave a replica, and must wait at only one.
+    if (!hasKey(request) || canMove(request)) return this.#retry(request, read);
+    const overdue = new OverdueAttempts<T>();
+    return overdue.resultOf(this.#retry(request, read, overdue));
+  }
+
+  async #retry<T>(request: Request, read: Read<T>, overdue?: OverdueAttempts<T>): Promise<T> {
     const { isRetryable, signal, timeoutMs = this.#options.timeoutMs } = request;
     const { token, tokenTimeoutMs } = this.#options;
     const isWrite = isWriting(request);
-    const isKeyed = request.headers?.['idempotency-key'] !== undefined;
+    const isKeyed = hasKey(request);
     let untilMs = performance.now() + (isKeyed ? Math.min(timeoutMs, RETRIED_MS) : timeoutMs);
     let latestMs = untilMs + (request.waitMs ?? 0);
     let outcome: Outcome = request.isContinued === true ? 'unknown' : 'not_applied';
-    const endings = [signal, this.#endOf(request)];
+    const endings = [signal, this.#endOf(request), overdue?.signal];
     /** After this time, the server may have forgotten an attempt that took effect. */
     let forgottenMs = outcome === 'unknown' ? performance.now() + RETRIED_MS : Infinity;
     const awaitToken = async (asked: PromiseLike<unknown>): Promise<unknown> => {
@@ -282,8 +290,11 @@ export class Requests {
       const limitMs = Math.max(0, Math.min(wantedMs, untilMs - beganMs));
       const headers = headersOf(request, text);
       const leftMs = Math.min(untilMs - beganMs - limitMs, RETRIED_MS);
-      const extraMs = request.isPatient === true ? Math.max(0, leftMs) : (request.waitMs ?? 0);
-      const tried = await this.#try(request, { endpoint, headers, limitMs, extraMs, read });
+      const isPatient = request.isPatient === true || overdue !== undefined;
+      const extraMs = isPatient ? Math.max(0, leftMs) : (request.waitMs ?? 0);
+      const attempt = { endpoint, headers, limitMs, extraMs, read, endings };
+      const tried = await (overdue?.run((onOverdue) => this.#try(request, attempt, onOverdue)) ??
+        this.#try(request, attempt));
       if (tried.type === 'succeeded') return tried.value;
       const { failed } = tried;
       const tookMs = performance.now() - beganMs;
@@ -334,14 +345,25 @@ export class Requests {
     return performance.now() < this.#graceEndsMs;
   }
 
-  async #try<T>(request: Request, attempt: Attempt<T>): Promise<Tried<T>> {
-    const { body, expectedStatus, isContinued, method, signal } = request;
-    const { endpoint, extraMs, headers, read } = attempt;
+  async #try<T>(
+    request: Request,
+    attempt: Attempt<T>,
+    onOverdue?: (failed: Failed) => void,
+  ): Promise<Tried<T>> {
+    const { body, expectedStatus, isContinued, method } = request;
+    const { endings, endpoint, extraMs, headers, read } = attempt;
     // Build the URL outside `try`: a failure here is the caller's mistake.
     const url = `${endpoint}${request.path}${queryText(request.query)}`;
-    const cutoff = new Cutoff(signal, this.#endOf(request));
+    const cutoff = new Cutoff(...endings);
     const longerMs = (): number => (unsent.has(cutoff.signal) ? 0 : extraMs);
-    cutoff.limit(attempt.limitMs, longerMs);
+    const unanswered = (limitMs: number) => {
+      const wasOvertaken = this.#endpoints.hasAnsweredSince(endpoint, sent.sentAtMs);
+      return { cutoff, endpoint, limitMs, wasOvertaken };
+    };
+    cutoff.limit(attempt.limitMs, () => {
+      if (longerMs() > 0) onOverdue?.(noAnswer(unanswered(attempt.limitMs)));
+      return longerMs();
+    });
     if (canMove(request)) this.#probes.guard(endpoint, cutoff);
     const { authorization } = headers;
     const sent = { endpoint, authorization, sentAtMs: performance.now(), cutoff };
@@ -365,9 +387,7 @@ export class Requests {
         attempt.limitMs + longerMs(),
         canMove(request) ? performance.now() - sent.sentAtMs : Infinity,
       );
-      const wasOvertaken = this.#endpoints.hasAnsweredSince(endpoint, sent.sentAtMs);
-      const failed = failureOf(error, { cutoff, endpoint, limitMs, wasOvertaken });
-      return { type: 'failed', failed };
+      return { type: 'failed', failed: failureOf(error, unanswered(limitMs)) };
     }
   }
 }
@@ -384,6 +404,10 @@ function canMove({ isResumable = false, isRetryable, waitMs = 0 }: Request): boo
 
 function targetOf({ headers, path }: Request): string {
   return `${path} ${headers?.['fence'] ?? ''}`;
+}
+
+function hasKey({ headers }: Request): boolean {
+  return headers?.['idempotency-key'] !== undefined;
 }
 
 function withKey(request: Request): Request {
@@ -470,8 +494,13 @@ export function queryText(query: Query = {}): string {
   return parts.length === 0 ? '' : `?${parts.join('&')}`;
 }
 
+/** The time that a request gets for the size of its body. */
+export function sizeMs(body: Request['body']): number {
+  return Math.floor((body?.length ?? 0) / BODY_BYTES_PER_MS);
+}
+
 function attemptMs(request: Request, tries: number, timeoutMs: number): number {
-  const sizedMs = ATTEMPT_MS + Math.floor((request.body?.length ?? 0) / BODY_BYTES_PER_MS);
+  const sizedMs = ATTEMPT_MS + sizeMs(request.body);
   // Half of the call's time stays for another replica.
   const firstMs = request.attemptMs ?? Math.max(ATTEMPT_MS, Math.min(sizedMs, timeoutMs / 2));
   const longer = firstMs * 2 ** (tries - 1);
@@ -485,11 +514,10 @@ function pauseAfter({ retryAfterMs, status }: Failed, tries: number): number {
   return Math.max(toldMs, maxMs * (0.5 + Math.random() / 2));
 }
 
-function outcomeOfAll({ outcome, problem, status }: Failed, before: Outcome): Outcome {
+function outcomeOfAll(failed: Failed, before: Outcome): Outcome {
+  const { outcome } = failed;
   if (before === 'not_applied' || outcome === 'applied') return outcome;
-  // Also require Synod's `outcome` field, because the status alone may come from a proxy.
-  const isDecided = DECIDED.has(status) && problem?.['outcome'] !== undefined;
-  return before === 'unknown' && isDecided ? outcome : before;
+  return before === 'unknown' && isDecided(failed) ? outcome : before;
 }
 
 export function throwIfEnded(signals: Endings, outcome: Outcome): void {

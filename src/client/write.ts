@@ -43,7 +43,9 @@ export function writeRequest(
     ...(trace !== undefined && { trace }),
   };
   const headers = { ...parts.headers, ...(fence !== undefined && fenceHeader(fence)) };
-  const retries = { idempotencyKey, isRetryable, isContinued };
+  // Without a key no retry can follow, so giving up early would gain nothing.
+  const isPatient = !isRetryable && parts.waitMs === undefined;
+  const retries = { idempotencyKey, isRetryable, isContinued, isPatient };
   return { ...parts, method, path, query, headers, signal, timeoutMs, ...retries };
 }
 

@@ -46,3 +46,16 @@ test.each([
 test('a rollback from a backup needs the rights to its whole prefix', async () => {
   expect(await run(user, rollback, 'w', { from: 'a.backup' })).toMatch(/^7: .*outside the rights/);
 });
+
+test('an undo whose outcome is unknown does not claim to have stopped', async () => {
+  const meanwhile = async (): Promise<void> => {
+    http.replica.plannedWrites.push(
+      { type: 'unknown', reason: 'deadline' },
+      { type: 'notApplied', reason: 'diskFull' },
+    );
+  };
+  await put('web/d', 'short');
+  const said = await run({ ...user, meanwhile }, undo, `${http.replica.revision}`, {});
+  expect(said).toMatch(/unknown: .*may have been set back/s);
+  expect(said).not.toMatch(/stopped after|nothing was changed/);
+});

@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { isSkip } from '../../client/undo.ts';
 import { texts } from '../app/language.ts';
+import { SynodError } from '../../client/errors.ts';
 import { Notice } from '../app/notice.tsx';
 import { Outcome } from '../app/outcome.tsx';
 import { cliCommand } from '../kit/cli-commands.ts';
@@ -28,6 +29,7 @@ const TEXT = texts(
     done: (revision: number) => `Revision ${revision} is undone. `,
     doneHere: (revision: number) => `Revision ${revision} is undone in this folder. `,
     incomplete: (revision: number) => `The undo of revision ${revision} is incomplete. `,
+    unknown: (revision: number) => `It is not known whether revision ${revision} was undone. `,
     skipped: (keys: string) => `Left ${keys} alone. `,
     resume: 'To continue, undo the same revision again. Finished keys are skipped.',
     more: (keys: string) => `Not shown: ${keys}.`,
@@ -55,6 +57,7 @@ const TEXT = texts(
     done: (revision: number) => `修订 ${revision} 已撤销。`,
     doneHere: (revision: number) => `修订 ${revision} 在当前目录下的变更已撤销。`,
     incomplete: (revision: number) => `修订 ${revision} 未完全撤销。`,
+    unknown: (revision: number) => `尚不确定修订 ${revision} 是否已撤销。`,
     skipped: (keys: string) => `已跳过 ${keys}。`,
     resume: '再次撤销该修订即可继续，已还原的键会被跳过。',
     more: (keys: string) => `另有 ${keys}未显示。`,
@@ -102,11 +105,13 @@ export function Undone({ tally }: { readonly tally: Tally }): JSX.Element {
   const { deleted, failure, restored, same, skipped, transactions, undo } = tally;
   const isComplete = skipped === 0 && failure === undefined;
   const done = undo.isNarrowed ? text.doneHere : text.done;
+  const isUnknown = failure instanceof SynodError && failure.outcome === 'unknown';
+  const stopped = isUnknown ? text.unknown : text.incomplete;
   return (
     <>
       <Outcome tone={isComplete ? 'good' : 'warn'}>
         <p>
-          {(isComplete ? done : text.incomplete)(undo.revision)}
+          {(isComplete ? done : stopped)(undo.revision)}
           {restored > 0 && text.didRestore(keysText(restored))}
           {deleted > 0 && text.didDelete(keysText(deleted))}
           {same > 0 && text.same(keysText(same))}

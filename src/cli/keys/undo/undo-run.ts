@@ -9,6 +9,7 @@ import {
   type Step,
   writeBatch,
 } from '../../../client/undo.ts';
+import { sizeMs } from '../../../client/requests.ts';
 import type { Moment } from '../../../client/routes/kv.ts';
 import { MAX_NOTE_BYTES } from '../../../kv/authorship.ts';
 import { refuseLongNote } from '../authorship-text.ts';
@@ -174,7 +175,10 @@ async function write(
     total: counts.restored + counts.deleted,
   });
   const revisions: number[] = [];
-  const send: Send = (call) => session.client.send(call);
+  const send: Send = (call) => {
+    const extraMs = session.hasDefaultTimeout ? sizeMs(call.body) : 0;
+    return session.client.send({ ...call, timeoutMs: session.timeoutMs + extraMs });
+  };
   [counts.restored, counts.deleted] = [0, 0];
   const report = (step: Step, result: Result): void => {
     counts[result] += 1;
@@ -200,11 +204,15 @@ function stoppedBy(error: SynodError, writtenKeys: number): CommandError {
     status === EXIT.notAllowed
       ? 'this needs a token that may write these keys and use their leases'
       : 'to continue, run it again with the revision shown above; finished keys are skipped';
-  const isUnknown = status === EXIT.unknown;
-  if (writtenKeys === 0 && !isUnknown)
-    return new CommandError(status, `nothing was changed: ${message}`, [hint]);
+  if (status === EXIT.unknown) {
+    const before =
+      writtenKeys === 0 ? '' : `; before that, the undo wrote ${keyCount(writtenKeys)}`;
+    const text = `${message}; the keys of this request may have been set back${before}`;
+    return new CommandError(status, text, [hint]);
+  }
+  if (writtenKeys === 0) return new CommandError(status, `nothing was changed: ${message}`, [hint]);
   const text = `incomplete: stopped after ${keyCount(writtenKeys)}: ${message}`;
-  return new CommandError(isUnknown ? status : EXIT.conditionFailed, text, [hint]);
+  return new CommandError(EXIT.conditionFailed, text, [hint]);
 }
 
 function skippedIn({ conflict, ended, forbidden, leased, released, tooLarge }: Counts): number {
