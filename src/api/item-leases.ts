@@ -7,7 +7,7 @@ import { leaseKey } from '../kv/leases/lease-records.ts';
 /** Loads the items' leases without blocking. Calls `done` at once if they are already in memory. */
 export function loadLeases(
   store: StoreReader,
-  entries: readonly { readonly item: Item | undefined }[],
+  entries: readonly { readonly item?: Item | undefined }[],
   done: (error: Error | undefined) => void,
 ): void {
   let keys: Set<Key> | undefined;

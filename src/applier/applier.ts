@@ -29,7 +29,6 @@ import { decodeCommand } from '../kv/command-codec.ts';
 import type { CommandId } from '../kv/command-id.ts';
 import { valueLength } from '../kv/item.ts';
 import type { Key } from '../kv/key.ts';
-import { mergeKeys } from '../kv/merge-keys.ts';
 import type { ClientCommand } from '../kv/operation.ts';
 import { KEY_BYTES, type Pausable, runToEnd } from '../kv/pausable.ts';
 import { charged } from '../kv/quotas/apply-quotas.ts';
@@ -440,17 +439,18 @@ function* withScans<Result>(
     const step = steps.next();
     if (step.done === true) return step.value;
     if (typeof step.value === 'number' || 'keys' in step.value) yield step.value;
-    else read = yield* readRange(work, step.value);
+    else read = yield* readRange(work, step.value, goesOn);
   }
 }
 
 /** Lists the keys in a range, taking the current slot's writes and deletes into account. */
-function* readRange(work: SlotWork, { limit, range }: RangeRead): Generator<Pause, Reading, void> {
-  const { changes } = work;
-  // Keys that this slot deleted are still in the store, so the limit is raised by their number.
-  const stored = yield* work.tombstones.scan({ range, limit: limit + work.deleted }, readStore);
-  const changed = { written: work.written(), has: (key: Key) => changes.has(key) };
-  const keys = changes.size === 0 ? stored : yield* mergeKeys(stored, changed, { range, limit });
+function* readRange(
+  work: SlotWork,
+  { limit, range }: RangeRead,
+  goesOn: (bytes: number) => boolean,
+): Generator<Pause, Reading, void> {
+  const scanStore = (read: RangeRead) => work.tombstones.scan(read, readStore);
+  const keys = yield* work.changedKeys.scan({ range, limit }, scanStore, { goesOn });
   return { range, limit, keys };
 }
 

@@ -9,6 +9,7 @@ import type { Item } from '../kv/item.ts';
 import type { KeyRange } from '../kv/key-range.ts';
 import type { Key } from '../kv/key.ts';
 import type { LeaseTimers } from '../kv/leases/lease-timers.ts';
+import { ChangedKeys } from '../kv/merge-keys.ts';
 import { Pace, type Pausable } from '../kv/pausable.ts';
 import type { QuotaTable } from '../kv/quotas/quota-table.ts';
 import { expanded } from '../kv/range-deletes/bulk-deletes.ts';
@@ -27,6 +28,10 @@ export class SlotWork {
   readonly #store: StoreBeforeSlot;
   /** The items that this slot has changed so far; `null` for a deleted key. */
   readonly changes = new Map<Key, Item | null>();
+  readonly changedKeys = new ChangedKeys((key) => {
+    const item = this.changes.get(key);
+    return item === undefined ? undefined : item !== null;
+  });
   /** Ranges deleted in this slot, which hide the store's keys. `changes` takes precedence. */
   readonly tombstones = new RangeTombstones();
   readonly revisions: RevisionWrites[] = [];
@@ -52,7 +57,7 @@ export class SlotWork {
     this.access = access;
     this.waiting = store.waiting;
     this.timers = store.timers;
-    for (const [key, item] of this.waiting.writes) this.changes.set(key, item ?? null);
+    for (const [key, item] of this.waiting.writes) this.#set(key, item);
     this.timeMs = timeMs;
     this.revision = store.revision;
   }
@@ -132,7 +137,7 @@ export class SlotWork {
 
   #change(write: Write): void {
     const { item, key } = write;
-    if (!this.isLastCommand) this.changes.set(key, item ?? null);
+    if (!this.isLastCommand) this.#set(key, item);
     if (!isSystemKey(key)) return;
     if (item !== undefined) this.system.push(key);
     this.quotas.update(write);
@@ -142,7 +147,7 @@ export class SlotWork {
   note(writes: readonly Write[]): void {
     const all = new Map(this.waiting.writes);
     for (const { item, key } of writes) {
-      this.changes.set(key, item ?? null);
+      this.#set(key, item);
       all.set(key, item);
     }
     this.noted.writes.push(...writes);
@@ -150,15 +155,8 @@ export class SlotWork {
     this.waiting = { answers: this.waiting.answers + 1, writes: all };
   }
 
-  /** The keys that this slot changed and that still exist. */
-  *written(): Generator<Key> {
-    for (const [key, item] of this.changes) if (item !== null) yield key;
-  }
-
-  /** How many keys this slot has deleted and not recreated. */
-  get deleted(): number {
-    let count = 0;
-    for (const item of this.changes.values()) if (item === null) count += 1;
-    return count;
+  #set(key: Key, item: Item | undefined): void {
+    this.changes.set(key, item ?? null);
+    this.changedKeys.add(key, item === undefined);
   }
 }

@@ -10,6 +10,7 @@ import {
   type UsersRefusal,
 } from '../kv/access/users.ts';
 import type { CommandAnswer } from '../kv/answer.ts';
+import { MAX_READ_BYTES } from '../kv/transactions/read-budget.ts';
 import { MAX_KEY_BYTES } from '../kv/key.ts';
 import { MEMORY_REFUSAL } from '../replica/capacity/memory-pressure.ts';
 import type { NotDoneReason } from '../replica/outcomes.ts';
@@ -199,6 +200,12 @@ export function headerText(text: string): string {
     .replaceAll(/[^ -$&-~]| $/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`);
 }
 
+export const READS_TOO_MUCH = ofServer(
+  'invalidArgument',
+  `request is too large: the comparisons and ranges of a txn look at no more than ${MAX_READ_BYTES} ` +
+    'bytes; use smaller ranges, and compare mod_revision instead of value',
+);
+
 const REFUSALS: Readonly<Partial<Record<CommandAnswer['type'], Failure>>> = {
   forbidden: FAILURES.permissionDenied,
   keyAbsent: FAILURES.keyNotFound,
@@ -222,5 +229,6 @@ export function refusalIn(answer: CommandAnswer): Failure | undefined {
       'failedPrecondition',
       `${booleanRefusal(answer.key)}: to make the key a string, delete it first`,
     );
+  if (answer.type === 'tooManyScanned' && answer.max === MAX_READ_BYTES) return READS_TOO_MUCH;
   return answer.type === 'usersRefused' ? USERS_FAILURES[answer.reason] : REFUSALS[answer.type];
 }

@@ -66,7 +66,7 @@ export class HttpExchange implements Requester {
     context.inFlight.requests += 1;
   }
 
-  get replica(): Requester['replica'] {
+  get replica(): HttpContext['replica'] {
     return this.context.replica;
   }
 

@@ -13,6 +13,7 @@ import {
   MAX_TRANSACTION_RANGES,
   SCANNED_PER_CHANGED,
 } from '../kv/transactions/transaction.ts';
+import { MAX_READ_BYTES } from '../kv/transactions/read-budget.ts';
 import { KEPT_TYPE_BYTES } from '../kv/literal-types.ts';
 
 export interface HttpLimits extends ApiLimits {
@@ -43,6 +44,8 @@ export interface HttpLimits extends ApiLimits {
   readonly deletedKeys: number;
   /** Maximum number of keys that a transaction may scan to count, sort or filter. */
   readonly scannedKeys: number;
+  /** Maximum size of the keys and values that a transaction's guards and ranges look at. */
+  readonly readBytes: number;
   readonly listItems: number;
   readonly listItemsByDefault: number;
   /** Maximum number of leases or locks on one page. */
@@ -116,6 +119,7 @@ export const DEFAULT_HTTP_LIMITS: HttpLimits = {
   changedKeys: MAX_CHANGED_KEYS,
   deletedKeys: MAX_DELETED_KEYS,
   scannedKeys: SCANNED_PER_CHANGED * MAX_CHANGED_KEYS,
+  readBytes: MAX_READ_BYTES,
   listItems: 10_000,
   listItemsByDefault: 1000,
   leaseItems: 256,

@@ -8,6 +8,7 @@ import {
   type ApplyContext,
   type Applying,
   type LifetimeChange,
+  type Moment,
   type View,
   type Write,
 } from './apply-context.ts';
@@ -42,7 +43,6 @@ interface CommandApplied extends Pick<Applied, 'timers'> {
 }
 
 type Command = Pick<ClientCommand, 'operation' | 'idempotency' | 'fence'>;
-type Items = Pick<View, 'item'>;
 
 export function applyCommand(
   view: View,
@@ -102,8 +102,8 @@ function* fencedSteps(
   context: ApplyContext,
   limits: CommandLimits,
 ): Applying<Applied> {
-  if (fence !== undefined) yield* loaded(view, [lockKey(fence.name)]);
-  if (fence !== undefined && isStale(view, fence)) return staleFence(view, fence, context);
+  const refusal = fence && (yield* staleFence(view, fence, context));
+  if (refusal !== undefined) return refusal;
   const { quotas, revision } = context;
   const wanted =
     fence && context.rules.electedKeys ? keepingElectedKey(view, fence.name, operation) : operation;
@@ -116,13 +116,15 @@ function* fencedSteps(
   return yield* withLifetimes(view, applied, lifetimes, context);
 }
 
-/** Whether a fencing token is stale: its lock is free, or the holder has a different token. */
-function isStale(view: Items, fence: Fence): boolean {
-  return lockOf(view, fence.name)?.fence !== fence.fence;
-}
-
-function staleFence(view: Items, { name }: Fence, { revision }: ApplyContext): Applied {
+/** The refusal if a fencing token is stale: its lock is free, or the holder has another token. */
+export function* staleFence(
+  view: View,
+  { fence, name }: Fence,
+  { revision }: Moment,
+): Applying<Applied | undefined> {
+  yield* loaded(view, [lockKey(name)]);
   const lock = lockOf(view, name);
+  if (lock?.fence === fence) return undefined;
   const current = lock === undefined ? {} : { current: lock.fence };
   return { writes: [], answer: { type: 'staleFence', revision, ...current } };
 }

@@ -34,6 +34,7 @@ export interface ApplyRules {
   readonly keptTypes: boolean;
   readonly checkedBooleans: boolean;
   readonly electedKeys: boolean;
+  readonly readBudget: boolean;
 }
 
 export interface ApplyContext extends Moment {

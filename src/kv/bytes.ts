@@ -243,11 +243,24 @@ export class ByteReader {
 /** Compares two byte arrays lexicographically. Returns a negative number if `a` sorts first. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const length = Math.min(a.length, b.length);
-  for (let at = 0; at < length; at += 1) {
+  for (let at = length < LONG_BYTES ? 0 : equalWords(a, b, length); at < length; at += 1) {
     const order = (a[at] ?? missing('a byte')) - (b[at] ?? missing('a byte'));
     if (order !== 0) return order;
   }
   return a.length - b.length;
+}
+
+/** From this length on, comparing four bytes at a time pays for making the views. */
+const LONG_BYTES = 128;
+const WORD_BYTES = 4;
+
+/** The length of the common beginning, rounded down to whole words. */
+function equalWords(a: Uint8Array, b: Uint8Array, length: number): number {
+  const first = new DataView(a.buffer, a.byteOffset, length);
+  const second = new DataView(b.buffer, b.byteOffset, length);
+  let at = 0;
+  while (at + WORD_BYTES <= length && first.getInt32(at) === second.getInt32(at)) at += WORD_BYTES;
+  return at;
 }
 
 /** Encodes into an exactly sized buffer by calling `write` twice: to measure, then to write. */

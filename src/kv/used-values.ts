@@ -8,7 +8,7 @@ import type { Key } from './key.ts';
 import { leaseKey } from './leases/lease-records.ts';
 import type { Lifetime, RequestedLifetime } from './lifetime.ts';
 import { mayKeepType, mayReplaceBoolean } from './literal-types.ts';
-import type { Action, Guard, PutAction } from './transactions/transaction.ts';
+import type { Action, PutAction } from './transactions/transaction.ts';
 
 type Memory = Pick<View, 'isInMemory'>;
 
@@ -40,10 +40,6 @@ export function readBefore<Step>(
 
 export function ownValue(key: Key): readonly Key[] {
   return [key];
-}
-
-export function usedByGuard({ end, key, type }: Guard): readonly Key[] {
-  return type === 'value' && end === undefined ? [key] : NO_KEYS;
 }
 
 /** Keys whose values a single-key action or operation reads. Range actions prefetch as they go. */

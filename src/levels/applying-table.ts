@@ -55,6 +55,8 @@ function rulesOf(level: Level): SlotRules {
     checkedBooleans: level >= 10,
     // A fenced put leaves the key of an election under its lock's lease. Before, it took it off.
     electedKeys: level >= 10,
+    // The bytes that a transaction's guards and ranges read have a limit. Before, they had none.
+    readBudget: level >= 10,
   });
 }
 

@@ -1,5 +1,6 @@
 /** What requests on both ports share: the replica, event loop time, memory and disk reads. */
 import type { Clock } from '../../runtime/clock.ts';
+import { TransactionReads } from '../transaction-reads.ts';
 import { MemoryBudget } from './memory-budget.ts';
 import { RequestQueues } from './request-queues.ts';
 import { Turns } from './turns.ts';
@@ -17,6 +18,7 @@ export class Capacity {
   readonly turns = new Turns();
   readonly memory: MemoryBudget;
   readonly queues: RequestQueues;
+  readonly transactions: TransactionReads;
   /** How many backups are being read. */
   backups = 0;
   readonly #waiting = new Set<() => void>();
@@ -26,6 +28,7 @@ export class Capacity {
   constructor(limits: { readonly unsentBytes: number }, clock: Clock) {
     this.memory = new MemoryBudget(limits.unsentBytes, clock, this.turns);
     this.queues = new RequestQueues(clock);
+    this.transactions = new TransactionReads(clock, this.turns);
     const pages = Math.floor(limits.unsentBytes / BUDGET_BYTES_PER_PAGE);
     this.#pagesAtOnce = Math.max(MIN_PAGES, Math.min(MAX_PAGES, pages));
   }

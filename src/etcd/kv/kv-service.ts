@@ -9,13 +9,15 @@ import {
   hasAction,
   MAX_TRANSACTION_PARTS,
   MAX_TRANSACTION_RANGES,
+  type Transaction,
 } from '../../kv/transactions/transaction.ts';
+import { ReadBudget } from '../../kv/transactions/read-budget.ts';
 import type { CommandAnswer } from '../../kv/answer.ts';
 import { MAX_DELETED_KEYS } from '../../kv/apply-context.ts';
 import { grows, type Operation } from '../../kv/operation.ts';
 import { assert } from '../../runtime/assert.ts';
 import type { Call } from '../call.ts';
-import { Failure, FAILURES, ofServer } from '../failures.ts';
+import { Failure, FAILURES, notDone, ofServer, READS_TOO_MUCH } from '../failures.ts';
 import type { CallOf, Handlers } from '../handlers.ts';
 import { keyValueOf } from '../keys.ts';
 import { PARTS_AT_ONCE } from '../limits.ts';
@@ -129,6 +131,7 @@ function* txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>): Steps<void> {
       right: mayPropose({ operation }),
       work(reading) {
         const header = call.header(reading.revision);
+        reading.budget = new ReadBudget();
         return readTxn(plan, header, { reading, header: { revision: header.revision } });
       },
     });
@@ -138,12 +141,25 @@ function* txn(request: RequestOf<'Txn'>, call: CallOf<'Txn'>): Steps<void> {
   if (countRanges(operation) > MAX_TRANSACTION_RANGES) return call.fail(FAILURES.tooLarge);
   if (parts > PARTS_AT_ONCE) yield;
   if (call.isOver) return undefined;
-  return write(call, operation, (answer) => {
+  return writeWithinBudget(call, operation, (answer) => {
     assert(answer.type === 'transaction', 'a transaction with both branches must succeed');
     const { revision, succeeded } = answer;
     call.port.api.capacity.turns.run(responsesOf(plan, answer), (responses) =>
       call.respond({ header: call.header(revision), succeeded, responses }),
     );
+  });
+}
+
+function writeWithinBudget(
+  call: Call<unknown>,
+  operation: Transaction,
+  done: (answer: CommandAnswer) => void,
+): void {
+  const { caller, deadlineMs, port } = call;
+  if (!caller.has(mayPropose({ operation }))) return write(call, operation, done);
+  port.api.capacity.transactions.checkBudget(call, { operation, deadlineMs }, (refusal) => {
+    if (refusal === undefined) write(call, operation, done);
+    else call.fail(refusal.type === 'notApplied' ? notDone(refusal.reason) : READS_TOO_MUCH);
   });
 }
 

@@ -27,14 +27,17 @@ export function* readTxn(
 
 function* isMet(guard: Guard, reading: Reading): Work<boolean> {
   const { end, key } = guard;
-  if (end === undefined) return holds(guard, yield* reading.item(key));
+  const usesValue = guard.type === 'value';
+  if (end === undefined) return holds(guard, yield* reading.guarded(key, usesValue));
   if (end <= key) return holds(guard, undefined);
   let isMetSoFar: boolean | undefined;
   yield* reading.walk({
     start: key,
     end: end === END_OF_KEYS ? undefined : end,
     revision: reading.revision,
+    detailOf: usesValue ? undefined : () => 'facts',
     take({ entries, next }) {
+      reading.pass(entries, usesValue);
       if (entries.length > 0) isMetSoFar = entries.every(({ item }) => holds(guard, item));
       return isMetSoFar === false ? undefined : next;
     },

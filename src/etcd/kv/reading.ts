@@ -12,10 +12,11 @@ import type { Steps } from '../../api/admission/turns.ts';
 import type { Item } from '../../kv/item.ts';
 import { keyAfter, type KeyRange } from '../../kv/key-range.ts';
 import type { Key } from '../../kv/key.ts';
+import type { ReadBudget } from '../../kv/transactions/read-budget.ts';
 import type { ReadOptions } from '../../replica/outcomes.ts';
 import type { PageEntry } from '../../storage/state/state.ts';
 import type { Call } from '../call.ts';
-import { Failure, FAILURES, ofServer } from '../failures.ts';
+import { Failure, FAILURES, ofServer, READS_TOO_MUCH } from '../failures.ts';
 
 /** An asynchronous step that calls `done` when finished. Passing a failure aborts the read. */
 type Wait = (done: (failure?: Failure) => void) => void;
@@ -135,10 +136,13 @@ export class Reading {
    * corrupt item triggers a repair.
    */
   isAtGrant = true;
+  /** Limits what a `Txn` reads and does not return. A single range reads each key only once. */
+  budget: ReadBudget | undefined;
   readonly #call: Call<unknown>;
   readonly #deadline: Deadline;
   #scan: RangeScan | undefined;
   #responseBytes = 0;
+  #guarded: { readonly key: Key; readonly item: Item | undefined } | undefined;
 
   constructor(call: Call<unknown>, revision: number, deadline: Deadline) {
     this.#call = call;
@@ -167,21 +171,42 @@ export class Reading {
     return isGone ? yield* failWith(FAILURES.compacted) : wanted;
   }
 
-  *item(key: Key, revision = this.revision, keeps: Keeping = 'nothing'): Work<Item | undefined> {
+  *item(key: Key, revision: number, keeps: Keeping): Work<Item | undefined> {
     const ready = this.#itemInMemory(key, revision, keeps);
     if (ready !== 'later') {
       if (ready !== undefined && keeps !== 'nothing') yield* this.#checkSize();
       return ready;
     }
+    return yield* this.#scanFor(key, { revision, keeps, detailOf: detailFor(keeps) });
+  }
+
+  /** The item that a guard looks at. Guards on one key in a row share a read of its value. */
+  *guarded(key: Key, usesValue: boolean): Work<Item | undefined> {
+    if (this.#guarded?.key === key) return this.#guarded.item;
+    if (!usesValue) return yield* this.#facts(key);
+    const item = yield* this.item(key, this.revision, 'nothing');
+    this.#guarded = { key, item };
+    this.budget?.addValue(item?.value.length ?? 0);
+    yield* this.checkBudget();
+    return item;
+  }
+
+  /** A key's metadata, for which the index is enough. */
+  *#facts(key: Key): Work<Item | undefined> {
+    const store = this.isAtGrant ? this.#call.replica.store : undefined;
+    if (store === undefined) return yield* this.#scanFor(key, { detailOf: () => 'facts' });
+    return store.itemToReplace(key);
+  }
+
+  *#scanFor(key: Key, how: Partial<ReadingWalk>): Work<Item | undefined> {
     let found: Item | undefined;
     yield* this.walk({
       start: key,
       end: keyAfter(key),
-      revision,
-      keeps,
-      detailOf: detailFor(keeps),
+      revision: this.revision,
       pageLimit: () => 1,
       take: ({ entries }) => void (found = entries[0]?.item),
+      ...how,
     });
     return found;
   }
@@ -223,6 +248,19 @@ export class Reading {
   drop(entries: readonly PageEntry[], keeps: Keeping): void {
     this.#responseBytes -= responseBytesOf(entries, keeps);
     this.#call.share.keep(-memoryOf(entries, keeps === 'keys'));
+    this.pass(entries, keeps === 'items');
+  }
+
+  /** Counts entries that were read, but are not returned. */
+  pass(entries: readonly PageEntry[], withValues: boolean): void {
+    for (const { item, key } of entries) {
+      this.budget?.addKey(key);
+      if (withValues) this.budget?.addValue(item.value.length);
+    }
+  }
+
+  *checkBudget(): Work<void> {
+    if (this.budget?.isExceeded === true) yield* failWith(READS_TOO_MUCH);
   }
 
   *inTurns<Result>(steps: Steps<Result>): Work<Result> {
@@ -269,6 +307,7 @@ export class Reading {
   /** Fails the read if the response exceeds `rangeBytes`. `trim` may drop entries first. */
   *#checkSize(trim?: Work<void>): Work<void> {
     if (trim !== undefined) yield* trim;
+    yield* this.checkBudget();
     if (this.#responseBytes > this.#call.port.limits.rangeBytes) yield* failWith(TOO_LONG);
   }
 }

@@ -13,6 +13,7 @@ import type {
 } from '../../kv/answer.ts';
 import { booleanRefusal } from '../../api/boolean-refusal.ts';
 import { MAX_DELETED_KEYS } from '../../kv/apply-context.ts';
+import { MAX_READ_BYTES } from '../../kv/transactions/read-budget.ts';
 import { MEMORY_REFUSAL, RESPONSE_REFUSAL } from '../../replica/capacity/memory-pressure.ts';
 import { hasCode, type Notice } from '../../notices/notice.ts';
 import { unreachable } from '../../runtime/assert.ts';
@@ -332,10 +333,14 @@ function keyAbsent(action: number): Problem {
 }
 
 function tooManyScanned(max: number, actual: number): Problem {
-  const limit = max === MAX_DELETED_KEYS ? 'deletedKeys' : 'scannedKeys';
+  const ofKeys = max === MAX_DELETED_KEYS ? 'deletedKeys' : 'scannedKeys';
+  const limit = max === MAX_READ_BYTES ? 'readBytes' : ofKeys;
   const detail =
-    `the guards and lists of the transaction would scan more than ${max} keys ` +
-    `(\`${limit}\`): use smaller ranges`;
+    max === MAX_READ_BYTES
+      ? `the guards and ranges of the transaction would read more than ${max} bytes ` +
+        '(`readBytes`): use smaller ranges, and guard on `revision` instead of `value`'
+      : `the guards and lists of the transaction would scan more than ${max} keys ` +
+        `(\`${limit}\`): use smaller ranges`;
   return new Problem('too_many_scanned', detail, { extra: { limit, max, actual } });
 }
 

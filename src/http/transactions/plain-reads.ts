@@ -1,70 +1,86 @@
-/** Serves a transaction that only gets keys as a read, which costs no slot of the log. */
-import { mayPropose } from '../../api/access/rights.ts';
+/** Serves a transaction that writes nothing as a read, which costs no slot and holds up no write. */
+import { mayPropose, type Right } from '../../api/access/rights.ts';
 import { RESULT_BYTES } from '../../api/admission/memory-estimates.ts';
 import { loadLeases } from '../../api/item-leases.ts';
-import { type Item, readItem } from '../../kv/item.ts';
-import type { Key } from '../../kv/key.ts';
-import { resultBytesOf } from '../../kv/transactions/apply-transaction.ts';
-import { MAX_RESULT_BYTES, type Transaction } from '../../kv/transactions/transaction.ts';
-import type { StoreReader } from '../../storage/state/state.ts';
+import type { ActionResult, KeptAnswer } from '../../kv/answer.ts';
+import type { Item } from '../../kv/item.ts';
+import { hasAction, type Transaction } from '../../kv/transactions/transaction.ts';
 import type { HttpExchange } from '../exchange.ts';
 import { readWith } from '../request/consistency.ts';
 import { prefersLeader } from '../request/prefer-header.ts';
 import { write, type WriteOptions } from '../request/write.ts';
 import { whenRoom, writeWhenRoom } from '../response/backpressure.ts';
-import { type Done, notDone } from '../response/outcome.ts';
+import { type Done, notDone, replyOfAnswer } from '../response/outcome.ts';
 
-/** They are read in one turn of the event loop. */
-const MAX_GETS = 1_000;
+interface Request {
+  readonly operation: Transaction;
+  readonly wanted: WriteOptions;
+  readonly done: (answer: Done) => void;
+}
 
-/** Any other transaction goes through the log, and so does one that will be refused. */
-export function readOrWrite(
-  exchange: HttpExchange,
-  operation: Transaction,
-  wanted: WriteOptions,
-  done: (answer: Done) => void,
-): void {
+const writesKeys: Right = (rules) =>
+  rules.some((rule) => rule.allow === 'write' && ('keys' in rule || 'range' in rule));
+
+/** A caller that may write no key gets no slot, even if it asks for what only a slot can give. */
+export function readOrWrite(exchange: HttpExchange, request: Request): void {
+  const { caller, headers } = exchange;
+  const { done, operation, wanted } = request;
+  const right = mayPropose({ operation, fence: headers.fence });
+  // The write path makes sure that the right is missing, and refuses.
+  if (!caller.has(right)) return writeWhenRoom(exchange, operation, wanted, done);
+  const asksForSlot =
+    wanted.trace || (headers.idempotencyKey ?? headers.fence ?? wanted.note) !== undefined;
+  const writes = hasAction(operation, ({ type }) => type !== 'get' && type !== 'list');
+  if (writes || (asksForSlot && caller.has(writesKeys))) propose(exchange, request);
+  else read(exchange, request, right);
+}
+
+function propose(exchange: HttpExchange, { done, operation, wanted }: Request): void {
+  const { context, headers } = exchange;
+  const { deadlineMs } = wanted;
+  context.capacity.transactions.checkBudget(exchange, { operation, deadlineMs }, (refusal) => {
+    if (refusal === undefined) return writeWhenRoom(exchange, operation, wanted, done);
+    if (refusal.type === 'notApplied') return exchange.refuse(notDone(refusal.reason));
+    const reply = replyOfAnswer(refusal);
+    if (reply.type === 'done') throw new Error('a refusal is no result');
+    // Only the log knows what became of an earlier attempt.
+    const undecided = { outcome: 'unknown', attempt: 'not_applied' };
+    exchange.refuse(reply.problem.with(headers.idempotencyKey === undefined ? {} : undecided));
+  });
+}
+
+function read(exchange: HttpExchange, { done, operation, wanted }: Request, right: Right): void {
   const { caller, context, headers } = exchange;
-  const { deadlineMs, note, trace } = wanted;
-  const { capacity, defaultConsistency: consistency, replica } = context;
-  const needsSlot = trace || (headers.idempotencyKey ?? headers.fence ?? note) !== undefined;
-  const keys = needsSlot ? undefined : keysToGet(operation);
-  if (keys === undefined) return writeWhenRoom(exchange, operation, wanted, done);
-  const right = mayPropose({ operation, fence: undefined });
-  const storedBytes = keys.reduce((sum, key) => sum + (replica.store?.recordBytes(key) ?? 0), 0);
-  if (!caller.has(right) || storedBytes > MAX_RESULT_BYTES)
-    return writeWhenRoom(exchange, operation, wanted, done);
+  const { capacity, defaultConsistency: consistency } = context;
+  const { deadlineMs } = wanted;
   const finish = (answer: Done): void => capacity.turns.soon(() => done(answer));
+  const respond = (answer: KeptAnswer): void => {
+    if (!caller.has(right)) return write(exchange, operation, wanted, finish);
+    if (wanted.trace) exchange.trace(null);
+    const reply = replyOfAnswer(answer);
+    if (reply.type === 'done') finish(reply.answer);
+    else exchange.refuse(reply.problem, reply.revision);
+  };
   const requiresLeader = prefersLeader(exchange);
-  const options = { consistency, keys, deadlineMs, maxStalenessMs: Infinity, requiresLeader };
+  const options = { consistency, deadlineMs, maxStalenessMs: Infinity, requiresLeader };
+  const asked = { operation, fence: headers.fence, deadlineMs };
   whenRoom(exchange, { bytes: RESULT_BYTES, deadlineMs }, () =>
-    readWith(exchange, options, ({ revision, store }) => {
-      const entries = caller.has(right) ? entriesOf(store, keys) : undefined;
-      if (entries === undefined) return write(exchange, operation, wanted, finish);
-      const results = entries.map(({ item = null, key }) => ({ type: 'got', key, item }) as const);
-      loadLeases(store, entries, (error) => {
-        if (error !== undefined) exchange.refuse(notDone('notReady'));
-        else finish({ type: 'transaction', succeeded: true, revision, results });
-      });
-    }),
+    readWith(exchange, options, () =>
+      capacity.transactions.read(exchange, asked, (answer) => {
+        const { store } = context.replica;
+        if (answer.type === 'notApplied') return exchange.refuse(notDone(answer.reason));
+        if (answer.type !== 'transaction' || store === undefined) return respond(answer);
+        loadLeases(store, answer.results.flatMap(itemsIn), (error) => {
+          if (error === undefined) respond(answer);
+          else exchange.refuse(notDone('notReady'));
+        });
+      }),
+    ),
   );
 }
 
-function keysToGet({ guards, otherwise, whenMet }: Transaction): readonly Key[] | undefined {
-  if (guards.length > 0 || otherwise !== undefined || whenMet.length > MAX_GETS) return undefined;
-  const keys = whenMet.flatMap((action) => (action.type === 'get' ? action.key : []));
-  return keys.length > 0 && keys.length === whenMet.length ? keys : undefined;
-}
-
-/** `undefined` if they exceed the limit of a result. */
-function entriesOf(store: StoreReader, keys: readonly Key[]) {
-  const entries: { readonly key: Key; readonly item: Item | undefined }[] = [];
-  let bytes = 0;
-  for (const key of keys) {
-    const item = store.item(key);
-    bytes += resultBytesOf(key, item);
-    if (bytes > MAX_RESULT_BYTES) return undefined;
-    entries.push({ key, item: item && readItem(item) });
-  }
-  return entries;
+function itemsIn(result: ActionResult): readonly { readonly item?: Item | undefined }[] {
+  if (result.type === 'transaction') return result.results.flatMap(itemsIn);
+  if (result.type === 'listed') return result.items;
+  return result.type === 'got' && result.item !== null ? [{ item: result.item }] : [];
 }

@@ -1,7 +1,7 @@
 /** `POST /v1/txn`: evaluates a transaction's guards, then runs the matching branch of actions. */
 import type { FastifyInstance } from 'fastify';
 import type { ActionResult, ListedItem, TransactionDone } from '../../kv/answer.ts';
-import type { Action, Transaction } from '../../kv/transactions/transaction.ts';
+import { type Action, countParts, type Transaction } from '../../kv/transactions/transaction.ts';
 import { unreachable } from '../../runtime/assert.ts';
 import type { Steps } from '../../api/admission/turns.ts';
 import type { HttpExchange } from '../exchange.ts';
@@ -16,6 +16,7 @@ import { checkTransaction } from './transaction-shape.ts';
 import { parseWriteOptions } from '../request/write.ts';
 import { transactionResponseSchema, transactionSchema } from './schemas.ts';
 import { respondInPieces } from '../response/backpressure.ts';
+import type { Done } from '../response/outcome.ts';
 import { itemTexts, jsonListed, jsonPrevField } from '../keys/item-json.ts';
 import { type Texts, withCommas } from '../response/json-pieces.ts';
 import {
@@ -79,6 +80,14 @@ const TRANSACT = {
 /** Maximum number of JSON fields and elements that one guard or action needs. */
 const FIELDS_OF_PART = 16;
 
+/**
+ * A large transaction gets this many times `requestMs`. It takes longer to replicate and to apply,
+ * and a retry after a timeout would add to the load and get none of its results.
+ */
+const LARGE_DEADLINES = 3;
+const LARGE_PARTS = 1_000;
+const LARGE_BYTES = 512 * 1024;
+
 interface Parsed {
   readonly transaction: Transaction;
   readonly note: string | undefined;
@@ -87,7 +96,8 @@ interface Parsed {
 function serveTransaction(exchange: HttpExchange): void {
   const { context } = exchange;
   const { limits } = context;
-  const writeOptions = parseWriteOptions(parseQuery(exchange, TRANSACT.query));
+  const query = parseQuery(exchange, TRANSACT.query);
+  const writeOptions = parseWriteOptions(query);
   if (redirectsToLeader(exchange)) return;
   const bounds = {
     name: 'transactionBytes',
@@ -96,7 +106,7 @@ function serveTransaction(exchange: HttpExchange): void {
   };
   const submit = ({ note, transaction }: Parsed, body: Uint8Array): void => {
     const operation = withPreferredType(exchange, transaction);
-    readOrWrite(exchange, operation, { ...writeOptions, body, note }, (answer) => {
+    const done = (answer: Done): void => {
       if (answer.type !== 'transaction') {
         throw new Error(`unexpected answer: ${answer.type}`);
       }
@@ -105,7 +115,11 @@ function serveTransaction(exchange: HttpExchange): void {
       const results = jsonResults(transaction, answer, { revision, ttl: context.ttlOf });
       const head = `{"succeeded":${succeeded},"revision":${revision},"results":`;
       respondInPieces(exchange, revision, [head, results, '}']);
-    });
+    };
+    const isLarge = countParts(transaction) > LARGE_PARTS || body.length > LARGE_BYTES;
+    const factor = isLarge && query.text('timeout') === undefined ? LARGE_DEADLINES : 1;
+    const wanted = { ...writeOptions, deadlineMs: factor * writeOptions.deadlineMs, body, note };
+    readOrWrite(exchange, { operation, wanted, done });
   };
   function* parse(body: unknown): Steps<Parsed> {
     const json = yield* checkTransaction(body);

@@ -7,15 +7,16 @@ import {
   type Excess,
   type LifetimeChange,
   MAX_SUPERSEDED_BYTES,
+  type RangeRead,
   scanned,
   type View,
   type Write,
 } from '../apply-context.ts';
 import { type Item, valueLength } from '../item.ts';
-import { isInRange, type KeyRange } from '../key-range.ts';
+import type { KeyRange } from '../key-range.ts';
 import type { Key } from '../key.ts';
 import type { Lifetime } from '../lifetime.ts';
-import { mergeKeys } from '../merge-keys.ts';
+import { ChangedKeys } from '../merge-keys.ts';
 import { Pace, type Pausable } from '../pausable.ts';
 import { BulkDeletes } from '../range-deletes/bulk-deletes.ts';
 
@@ -25,6 +26,10 @@ interface Change extends Write {
 
 export class Overlay {
   readonly pace = new Pace();
+  readonly changedKeys = new ChangedKeys((key) => {
+    const change = this.#changes.get(key);
+    return change && change.item !== undefined;
+  });
   readonly #view: View;
   readonly #limits: ApplyLimits;
   readonly #rules: ApplyRules;
@@ -32,8 +37,6 @@ export class Overlay {
   /** The transaction's writes and bulk deletes, in action order. */
   readonly #writes: Write[] = [];
   #bulk: BulkDeletes | undefined;
-  /** How many of the changed keys are currently deleted. */
-  #deleted = 0;
   /** The leases or expiry times that changed keys had before the transaction. */
   readonly #lifetimes = new Map<Key, Lifetime>();
   /** Whether any key that the transaction changed has or had a TTL or lease. */
@@ -64,8 +67,9 @@ export class Overlay {
     if ('max' in result) return result;
     this.#writes.push(...result.writes);
     let { deleted } = result;
-    for (const { item, key } of this.#changes.values()) {
-      if (item !== undefined && isInRange(key, range)) {
+    for (const key of this.changedKeys.writtenIn(range)) {
+      const item = this.#changes.get(key)?.item;
+      if (item !== undefined) {
         this.write(key, item, undefined);
         deleted += 1;
       }
@@ -75,12 +79,11 @@ export class Overlay {
   }
 
   /** Returns the first `limit` keys of the range, reflecting the transaction's changes so far. */
-  *scan(range: KeyRange, limit: number): Applying<readonly Key[]> {
-    const read = { range, limit: limit + this.#deleted };
+  scan(range: KeyRange, limit: number): Applying<readonly Key[]> {
     const scan = (part: KeyRange, count: number) => scanned(this.#view, part, count);
-    const stored = yield* this.#bulk?.tombstones.scan(read, scan) ?? scan(range, read.limit);
-    const changed = { written: this.#written(), has: (key: Key) => this.#changes.has(key) };
-    return yield* mergeKeys(stored, changed, { range, limit }, this.#view);
+    const scanStore = (read: RangeRead): Applying<readonly Key[]> =>
+      this.#bulk?.tombstones.scan(read, scan) ?? scan(read.range, read.limit);
+    return this.changedKeys.scan({ range, limit }, scanStore, this.#view);
   }
 
   /**
@@ -94,12 +97,9 @@ export class Overlay {
       this.#changes.set(key, first);
       this.#writes.push(first);
       if (before !== undefined) this.#supersede(first, before);
-    } else {
-      if (change.item === undefined) this.#deleted -= 1;
-      change.item = item;
-    }
-    if (item === undefined) this.#deleted += 1;
-    else if (item.lifetime !== undefined) this.#hasLifetimes = true;
+    } else change.item = item;
+    this.changedKeys.add(key, item === undefined);
+    if (item?.lifetime !== undefined) this.#hasLifetimes = true;
     const { size } = this.#changes;
     const isTooLong = this.#supersededBytes > MAX_SUPERSEDED_BYTES;
     const max = isTooLong ? size - 1 : this.#limits.changedKeys;
@@ -127,10 +127,5 @@ export class Overlay {
     if (before.lifetime === undefined) return;
     this.#lifetimes.set(key, before.lifetime);
     this.#hasLifetimes = true;
-  }
-
-  /** The keys that the transaction has written and not deleted since. */
-  *#written(): Generator<Key> {
-    for (const { item, key } of this.#changes.values()) if (item !== undefined) yield key;
   }
 }

@@ -310,3 +310,17 @@ describe('Txn', () => {
     await expect(ask('Txn', { success: [{}] })).rejects.toThrow(/^3 /);
   });
 });
+
+const times = <T>(one: T): T[] => Array.from({ length: 100 }, () => one);
+
+test('a Txn that looks at too many bytes is refused, whether or not it writes', async () => {
+  const { ask } = await servePort();
+  for (const key of 'abc') await ask('Put', { key: bytes(key), value: Buffer.alloc(2 ** 19) });
+  const below = { target: VALUE, result: LESS, value: bytes('z') };
+  const sorted = get('a', { range_end: bytes('d'), sort_target: 4, limit: 1, keys_only: true });
+  const compare = times({ ...ALL, ...below });
+  for (const txn of [{ compare }, { success: times(sorted) }, { compare, success: [put('w')] }])
+    await expect(ask('Txn', txn)).rejects.toThrow(/look at no more than 67108864 bytes/);
+  const cheap = times({ ...ALL, target: VERSION, result: GREATER, version: 0 });
+  expect((await ask('Txn', { compare: cheap })).succeeded).toBe(true);
+});

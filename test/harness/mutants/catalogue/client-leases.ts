@@ -154,8 +154,8 @@ export const CLIENT_LEASES: readonly Mutant[] = [
     mutations: [
       {
         file: 'kv/apply-command.ts',
-        find: 'lockOf(view, fence.name)?.fence !== fence.fence',
-        replace: 'lockOf(view, fence.name) === undefined',
+        find: 'lock?.fence === fence',
+        replace: 'lock !== undefined',
       },
     ],
     hints: [1],

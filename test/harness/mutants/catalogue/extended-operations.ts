@@ -23,9 +23,9 @@ export const ETCD_OPERATIONS: readonly Mutant[] = [
         file: 'kv/transactions/apply-transaction.ts',
         find: `        const results = yield* this.doAll(step, at);
         const succeeded = step.failed.length === 0;`,
-        replace: `        const { view, limits } = this.#around;
+        replace: `        const { view, budget } = this.#around;
         const now: View = { item: (key) => this.overlay.item(key), scan: view.scan };
-        const late = yield* chooseBranch(now, step.transaction, new ScanBudget(limits));
+        const late = yield* new Guards(now, budget).chooseBranch(step.transaction);
         const results = yield* this.doAll(late, at);
         const succeeded = late.failed.length === 0;`,
       },

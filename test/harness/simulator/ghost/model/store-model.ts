@@ -66,6 +66,8 @@ export class StoreModel {
   keepsTypes = false;
   /** From level 10, a put cannot give a boolean another value. */
   checksBooleans = false;
+  /** From level 10, the bytes that a transaction reads have a limit. */
+  hasReadBudget = false;
 
   constructor(maxChangedKeys: number, leases: LeaseLimits = DEFAULT_LEASE_LIMITS) {
     this.#maxChangedKeys = maxChangedKeys;
@@ -285,7 +287,8 @@ export class StoreModel {
     const maxChangedKeys = this.#maxChangedKeys;
     const lifetimeOf = (put: PutAction, before?: Item) => this.#lifetimeOf(put, at, before);
     const types = this.#typeRules(transaction);
-    const bounds = { maxChangedKeys, lifetimeOf, hasBulkDeletes: this.hasBulkDeletes, ...types };
+    const { hasBulkDeletes, hasReadBudget } = this;
+    const bounds = { maxChangedKeys, lifetimeOf, hasBulkDeletes, hasReadBudget, ...types };
     const outcome = modelTransaction(this.#items, transaction, next, bounds);
     const { after, answer, written } = outcome;
     if (after === undefined) return this.#unchanged({ ...answer, revision: 0 });

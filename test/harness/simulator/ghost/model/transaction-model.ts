@@ -25,6 +25,7 @@ export interface TransactionBounds {
   readonly hasBulkDeletes?: boolean;
   readonly keepsTypes?: boolean;
   readonly checksBooleans?: boolean;
+  readonly hasReadBudget?: boolean;
   /** The lifetime that a put requests. `'gone'`: its lease has ended. */
   readonly lifetimeOf: (put: PutAction, before?: Item) => Lifetime | undefined | 'gone';
 }
@@ -41,6 +42,10 @@ const MAX = Number.MAX_SAFE_INTEGER;
 /** A transaction may look at this many keys in whole ranges for each key that it may change. */
 const SCANNED_PER_CHANGED = 2;
 const DELETED_PER_CHANGED = 10;
+/** What a transaction may read, and what a key in a range and a value count beyond their bytes. */
+const READ_BYTES = 64 * 2 ** 20;
+const KEY_BYTES = 128;
+const VALUE_BYTES = 1024;
 
 /** The first limit that range deletes of these items exceed: that on keys, or that on leases. */
 export function exceededBulkLimit(
@@ -63,10 +68,7 @@ export function modelTransaction(
 ): TransactionOutcome {
   const steps = new Steps(before, next, bounds);
   const failed = failedGuards(before, transaction);
-  const guarded = guardedKeys(before, transaction);
-  const max = DELETED_PER_CHANGED * bounds.maxChangedKeys;
-  if (bounds.hasBulkDeletes !== true) steps.look(guarded);
-  else if (guarded > max) steps.refusal = { type: 'tooManyScanned', max, actual: max + 1 };
+  steps.countGuards(transaction);
   if (failed.length > 0 && transaction.otherwise === undefined) {
     steps.refusal ??= { type: 'guardsFailed', failed };
   }
@@ -87,16 +89,9 @@ function failedGuards(before: Items, { guards }: Transaction): readonly number[]
   return guards.flatMap((guard, at) => (isTrueOfAll(before, guard) ? [] : [at]));
 }
 
-/** How many keys are in the ranges of its guards, and of those in the chosen branches. */
-function guardedKeys(before: Items, transaction: Transaction): number {
-  let count = 0;
-  for (const { end, key } of transaction.guards) {
-    if (end !== undefined) count += entriesIn(before, key, end).length;
-  }
-  for (const action of chosenActions(before, transaction)) {
-    if (action.type === 'transaction') count += guardedKeys(before, action);
-  }
-  return count;
+function readsValue(guard: Guard, { value }: Item): boolean {
+  if (guard.type !== 'value') return false;
+  return ['<', '>'].includes(guard.comparison) || value.length === guard.operand.length;
 }
 
 function isTrueOfAll(before: Items, guard: Guard): boolean {
@@ -133,7 +128,12 @@ class Steps {
   /** The written keys that count toward `maxChangedKeys`, and the deleted items that do not. */
   readonly #changed = new Set<string>();
   readonly #bulk: (Item | undefined)[] = [];
-  #looked = 0;
+  /** The changed keys that were deleted at some point. */
+  readonly #deleted = new Set<string>();
+  readonly #looked = { lists: 0, guards: 0 };
+  #readBytes = 0;
+  /** The key whose value a guard has read last. */
+  #guarded: string | undefined;
 
   constructor(before: Items, next: number, bounds: TransactionBounds) {
     this.items = new Map(before);
@@ -142,11 +142,46 @@ class Steps {
     this.#bounds = bounds;
   }
 
-  /** Counts keys that were looked at in a whole range. */
-  look(keys: number): void {
-    const max = SCANNED_PER_CHANGED * this.#bounds.maxChangedKeys;
-    this.#looked += keys;
-    if (this.#looked > max) this.refusal ??= { type: 'tooManyScanned', max, actual: max + 1 };
+  /** Counts what its guards look at, and those in the chosen branches. */
+  countGuards(transaction: Transaction): void {
+    for (const guard of transaction.guards) {
+      let isOpen = true;
+      for (const { item, key } of entriesIn(
+        this.#before,
+        guard.key,
+        guard.end ?? `${guard.key}\0`,
+      )) {
+        if (guard.end !== undefined)
+          this.#look(key, this.#bounds.hasBulkDeletes === true ? 'guards' : 'lists');
+        if (isOpen && readsValue(guard, item) && key !== this.#guarded) {
+          this.#read(VALUE_BYTES + item.value.length);
+          this.#guarded = key;
+        }
+        isOpen &&= isTrue(item, guard);
+      }
+    }
+    for (const action of chosenActions(this.#before, transaction)) {
+      if (action.type === 'transaction') this.countGuards(action);
+    }
+  }
+
+  /** Counts a key of a range that is looked at as a whole. */
+  #look(key: string, by: 'lists' | 'guards'): void {
+    const perChanged = by === 'lists' ? SCANNED_PER_CHANGED : DELETED_PER_CHANGED;
+    const max = perChanged * this.#bounds.maxChangedKeys;
+    this.#read(KEY_BYTES + key.length);
+    this.#looked[by] += 1;
+    if (this.#looked[by] > max) this.refusal ??= { type: 'tooManyScanned', max, actual: max + 1 };
+  }
+
+  #read(bytes: number): void {
+    this.#readBytes += bytes;
+    if (this.#bounds.hasReadBudget !== true || this.#readBytes <= READ_BYTES) return;
+    this.refusal ??= { type: 'tooManyScanned', max: READ_BYTES, actual: READ_BYTES + 1 };
+  }
+
+  #skipDeleted(isInRange: (key: string) => boolean): void {
+    for (const key of this.#deleted) if (isInRange(key)) this.#read(KEY_BYTES + key.length);
   }
 
   /** `outer`: the index of the outermost action around this transaction, if it is an inner one. */
@@ -168,6 +203,7 @@ class Steps {
       case 'delete':
         return this.#delete(entriesIn(this.items, action.key, `${action.key}\0`), action.prev);
       case 'deletePrefix': {
+        this.#skipDeleted((key) => key.startsWith(action.prefix));
         const all = entriesIn(this.items, action.prefix, undefined);
         return this.#deleteRange(
           all.filter(({ key }) => key.startsWith(action.prefix)),
@@ -175,6 +211,7 @@ class Steps {
         );
       }
       case 'deleteKeys':
+        this.#skipDeleted((key) => isBetween(key, action));
         return this.#deleteRange(entriesIn(this.items, action.start, action.end), action.prev);
       case 'get':
         return { type: 'got', key: action.key, item: this.items.get(action.key) ?? null };
@@ -220,8 +257,17 @@ class Steps {
 
   #list(list: List): ActionResult {
     const all = entriesIn(this.items, list.start, list.end);
-    if (looksAtAll(list)) this.look(all.length);
-    return listed(all, list);
+    this.#skipDeleted((key) => isBetween(key, list));
+    for (const { item, key } of looksAtAll(list) ? all : []) {
+      this.#look(key, 'lists');
+      if (list.order?.by === 'value') this.#read(VALUE_BYTES + item.value.length);
+    }
+    const result = listed(all, list);
+    if (list.withoutValues === true && !list.keysOnly && result.type === 'listed') {
+      for (const { key } of result.items)
+        this.#read(VALUE_BYTES + (this.items.get(key)?.value.length ?? 0));
+    }
+    return result;
   }
 
   /** Returns the item's version. */
@@ -243,7 +289,8 @@ class Steps {
     const { hasBulkDeletes, maxChangedKeys } = this.#bounds;
     if (hasBulkDeletes !== true || wantsPrev === true) return this.#delete(entries, wantsPrev);
     for (const { item, key } of entries) {
-      if (!this.#changed.has(key)) this.#bulk.push(item);
+      if (this.#changed.has(key)) this.#deleted.add(key);
+      else this.#bulk.push(item);
       this.items.delete(key);
       this.written.add(key);
     }
@@ -255,12 +302,17 @@ class Steps {
   #delete(entries: readonly ListedItem[], wantsPrev: boolean | undefined): ActionResult {
     for (const { key } of entries) {
       this.#changed.add(key);
+      this.#deleted.add(key);
       this.items.delete(key);
       this.written.add(key);
     }
     const prev = wantsPrev === true ? { prev: entries } : {};
     return { type: 'deleted', deleted: entries.length, ...prev };
   }
+}
+
+function isBetween(key: string, { end, start }: Pick<List, 'end' | 'start'>): boolean {
+  return key >= start && (end === undefined || key < end);
 }
 
 /** Undefined if the present value or the sum is not a whole number below 2^53. */
