@@ -14,8 +14,11 @@ test('the API offers everything that the last release did', () => {
   const today = JSON.parse(
     JSON.stringify(runToEnd(describeApiInSteps(ROUTES, DEFAULT_HTTP_LIMITS, version))),
   );
-  // No request to these routes needs level 10, and they had no other conflict than `level_too_low`.
-  const gone = narrowings(released, today).filter((line) => !line.endsWith('"level_too_low"'));
+  // A write with a bare `+` is refused, so none gets a hint about it. And no request to the routes
+  // below needs level 10: they had no other conflict than `level_too_low`.
+  const meant =
+    /^(?!GET \/v1\/(?!undo)|HEAD).*Synod-Hint is gone$|^DeleteRangeAnswer.*hint|"level_too_low"$/;
+  const gone = narrowings(released, today).filter((line) => !meant.test(line));
   expect(gone).toEqual([
     'DELETE /v1/kv: status 409 is gone',
     'GET /v1/undo: status 409 is gone',
