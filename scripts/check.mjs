@@ -7,26 +7,7 @@ import { runSuites } from './check/run.mjs';
 import { KNOWN_TYPES, SUITES, USUAL } from './check/suites.mjs';
 
 const NAMES = Object.keys(SUITES);
-const REST = ['unit', 'processes'];
-/** Options and names that stand for suites. */
-const ALIASES = {
-  '--quick': ['core'],
-  '--rest': REST,
-  '--all': ['check', 'core', ...REST],
-  '--long': USUAL.filter((name) => !['check', 'core', ...REST].includes(name)),
-  '--check': ['check'],
-  '--coverage': ['coverage'],
-  commands: ['processes'],
-  upgrade: ['release'],
-  package: ['release'],
-  capacity: ['torture'],
-};
-const FLAGS = [
-  '--help',
-  '--strict',
-  '--install-packages',
-  ...Object.keys(ALIASES).filter((name) => name.startsWith('--')),
-];
+const FLAGS = ['--help', '--strict', '--install-packages'];
 
 const list = (names) =>
   names.map((name) => `  ${name.padEnd(15)}${SUITES[name].proves}`).join('\n');
@@ -43,11 +24,6 @@ Options:
   --since REF         instead of names: the suites that the differences from this commit can affect
   --strict            a skipped test is a failure
   --install-packages  as root, install missing Debian packages; other tools are fetched anyway
-
-Other names for suites:
-${Object.entries(ALIASES)
-  .map(([alias, names]) => `  ${alias.padEnd(15)}${names.join(' ')}`)
-  .join('\n')}
 
 Tools and earlier releases are kept in ~/.cache/synod-tests; XDG_CACHE_HOME or TEST_CACHE moves them.
 The last line is "N passed, N failed". The exit status is 0 if nothing failed, 1 if something did, and 2
@@ -76,7 +52,7 @@ const taken = ['since', 'strict', 'install-packages'].find(
 );
 if (taken !== undefined)
   refuse(`npm took --${taken} for itself. Put -- before it: npm run test:all -- --${taken}`);
-const unknown = words.find((word) => ![...NAMES, ...FLAGS, ...Object.keys(ALIASES)].includes(word));
+const unknown = words.find((word) => ![...NAMES, ...FLAGS].includes(word));
 if (unknown !== undefined) {
   const [kind, known] = unknown.startsWith('-')
     ? ['option', ['--since', ...FLAGS]]
@@ -93,7 +69,7 @@ process.env.PATH = [path.resolve('node_modules/.bin'), process.env.PATH].join(pa
 // vitest colours its output even in a pipe.
 if (!process.stdout.isTTY && !process.env.FORCE_COLOR) process.env.NO_COLOR = '1';
 
-const named = words.flatMap((word) => ALIASES[word] ?? (NAMES.includes(word) ? word : []));
+const named = words.filter((word) => NAMES.includes(word));
 const { names, leftOut } =
   refs.length > 0 ? affected() : { names: named.length > 0 ? named : USUAL };
 const suites = NAMES.filter((name) => names.includes(name)).map((name) => [name, SUITES[name]]);

@@ -207,7 +207,7 @@ test('an asynchronous test that counts or drains the fake timers has its own wor
 
 test.each([
   ['--help', 0, /^usage: /],
-  ['--lnog', 2, /unknown option "--lnog".* --long/],
+  ['--strcit', 2, /unknown option "--strcit".* --strict/],
   ['units', 2, /unknown suite "units".* unit,/],
   ['--since', 2, /--since needs one branch/],
   ['--since a --since=b', 2, /--since needs one branch/],
