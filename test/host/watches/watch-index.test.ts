@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { RangeTree } from '../../../src/host/watches/range-tree.ts';
@@ -36,13 +37,15 @@ test('each watch gets exactly the changes of its keys', () => {
       const rest = { item: undefined, before: undefined, isExpired: false };
       const changes = keys.map((key, at) => ({ key, revision: at + 1, ...rest }));
       const concerned = runToEnd(index.concernedBy(changes));
-      for (const watch of watches) {
+      const wrong = watches.filter((watch) => {
         const told = concerned.filter((one) => one.watches.includes(watch));
         const expected = changes.filter(
           ({ key }) => covers(watch.options.watched, key) && !closed.includes(watch),
         );
-        expect(told.map((one) => one.changes)).toEqual(expected.length === 0 ? [] : [expected]);
-      }
+        const given = told.map((one) => one.changes);
+        return !isDeepStrictEqual(given, expected.length === 0 ? [] : [expected]);
+      });
+      expect(wrong).toEqual([]);
     }),
     { numRuns: 500 },
   );

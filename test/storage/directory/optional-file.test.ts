@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { readDecommission } from '../../../src/storage/directory/decommission.ts';
 import { readSuspicion } from '../../../src/storage/directory/directory-reader.ts';
-import { folder } from '../../recovery/directories.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 vi.mock('node:fs', { spy: true });
 
@@ -18,13 +18,13 @@ test.each([
   ['fenced', readDecommission],
   ['suspect', readSuspicion],
 ])('an I/O error does not make a healthy directory %s', (_what, read) => {
-  const root = folder();
+  const root = temporaryFolder();
   failNextRead();
   expect(read(root)).toBeUndefined();
 });
 
 test('a fence that is there still counts after an I/O error', () => {
-  const root = folder();
+  const root = temporaryFolder();
   writeFileSync(join(root, 'fenced.json'), '{}');
   failNextRead();
   expect(readDecommission(root)).toBe('damaged');
