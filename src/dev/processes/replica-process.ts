@@ -250,9 +250,13 @@ export class ReplicaProcess {
     isEnough: (reasons: readonly Notice[] | undefined) => boolean,
   ): Promise<void> {
     let reasons: readonly Notice[] | undefined;
+    const startMs = performance.now();
     const isDone = async (): Promise<true | undefined> => {
       if (!this.isRunning() && this.#options.backOff === undefined) return true;
-      reasons = this.isRunning() ? await notReadyReasons(this.clientUrl) : undefined;
+      // With a fixed limit, each request to a busy replica would be abandoned before its response.
+      const waitedMs = performance.now() - startMs;
+      const patienceMs = Math.min(waitedMs, limitMs - waitedMs);
+      reasons = this.isRunning() ? await notReadyReasons(this.clientUrl, patienceMs) : undefined;
       return isEnough(reasons) || undefined;
     };
     await waitFor(isDone, { what: 'readiness', limitMs, everyMs: ASK_EVERY_MS }).catch(() => {

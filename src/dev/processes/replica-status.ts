@@ -21,10 +21,15 @@ export async function clusterStatus(clientUrl: string): Promise<ClusterStatus | 
 }
 
 /**
- * Why the replica is not ready: empty if it is, `undefined` if it does not answer within a second.
+ * Why the replica is not ready: empty if it is, `undefined` if it does not answer within a second,
+ * or within `patienceMs` if that is longer.
  */
-export async function notReadyReasons(clientUrl: string): Promise<readonly Notice[] | undefined> {
-  const readiness = await askJson(`${clientUrl}/readyz?verbose`, readinessSchema);
+export async function notReadyReasons(
+  clientUrl: string,
+  patienceMs = 0,
+): Promise<readonly Notice[] | undefined> {
+  const limitMs = Math.max(LIMIT_MS, patienceMs);
+  const readiness = await askJson(`${clientUrl}/readyz?verbose`, readinessSchema, limitMs);
   return readiness?.reasonCodes ?? readiness?.reasons.map((detail) => notice('other', { detail }));
 }
 
@@ -79,9 +84,13 @@ export async function findLeader(clientUrls: readonly string[]): Promise<number 
   return leaderByVotes(await Promise.all(clientUrls.map(clusterStatus)));
 }
 
-async function askJson<T>(url: string, schema: z.ZodType<T>): Promise<T | undefined> {
+async function askJson<T>(
+  url: string,
+  schema: z.ZodType<T>,
+  limitMs = LIMIT_MS,
+): Promise<T | undefined> {
   try {
-    return await withinMs(LIMIT_MS, async (signal) => {
+    return await withinMs(limitMs, async (signal) => {
       return schema.parse(await (await askReplica(url, { signal })).json());
     });
   } catch {

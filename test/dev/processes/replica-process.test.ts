@@ -8,6 +8,7 @@ import {
   type ReplicaProcessOptions,
 } from '../../../src/dev/processes/replica-process.ts';
 import { waitFor } from '../../../src/dev/processes/wait.ts';
+import { startFakeServer } from '../../support/fake-server.ts';
 
 const LIMIT_MS = 10_000;
 /** A process that runs until it gets a signal. */
@@ -17,9 +18,8 @@ const CRASH = "console.log('crashes'); process.exit(3);";
 class FakeReplica extends ReplicaProcess {
   readonly ends: ProcessEnd[] = [];
 
-  constructor(script: string, options?: ReplicaProcessOptions) {
+  constructor(script: string, options?: ReplicaProcessOptions, url = 'http://127.0.0.1:1') {
     const folder = mkdtempSync(join(tmpdir(), 'synod-replica-'));
-    const url = 'http://127.0.0.1:1';
     const plan = {
       id: 1,
       host: '127.0.0.1',
@@ -88,4 +88,13 @@ test('a replica that crashes without a back-off stays down, and is reported at o
   replica.start();
   await expect(replica.becomeReady(LIMIT_MS)).rejects.toThrow('replica 1 ended\ncrashes');
   expect(replica.state).toBe('ended');
+});
+
+test('a busy replica is found to be ready, even if each response takes over a second', async () => {
+  const url = await startFakeServer((_request, response) => {
+    setTimeout(() => response.end('{"reasons":[]}'), 1_100);
+  });
+  const replica = new FakeReplica(RUN, {}, url);
+  replica.start();
+  await expect(replica.becomeReady(LIMIT_MS)).resolves.toBeUndefined();
 });
