@@ -15,8 +15,8 @@ const SEARCH = 'test/search/**/*.test.ts';
  * reach the modules that they loaded.
  */
 export const ISOLATED = [
-  'test/cli/members-apply.test.ts',
-  'test/client/model.test.ts',
+  'test/cli/heavy/members-apply.test.ts',
+  'test/client/heavy/model.test.ts',
   'test/client/readiness-probes.test.ts',
   'test/released/applying-table.test.ts',
   'test/storage/directory/optional-file.test.ts',
@@ -70,7 +70,8 @@ export default defineConfig({
       }),
       project('isolated', 60_000, { include: ISOLATED, isolate: true }),
       project('processes', 120_000, { include: [PROCESSES], ...BUILT }),
-      project('slow', 600_000, { include: [SLOW], ...BUILT }),
+      // After the others, because the data of a release only opens on its own ports.
+      project('slow', 600_000, { include: [SLOW], sequence: { groupOrder: 1 }, ...BUILT }),
       project('search', 3_600_000, { include: [SEARCH], ...BUILT }),
     ],
   },

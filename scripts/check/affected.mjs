@@ -9,17 +9,17 @@ const allBut = (...names) => USUAL.filter((name) => !names.includes(name));
  * test/house/affected.test.ts compares this table with what the tests import and read.
  */
 const AFFECTED = [
-  [/^(CHANGELOG|CONTRIBUTING|SECURITY)\.md$/, ['processes']],
-  [/^(\.ci|\.github)\//, ['unit']],
+  [/^(CHANGELOG|CONTRIBUTING|SECURITY)\.md$/, ['processes', 'release']],
+  [/^(\.ci|\.github)\//, ['thorough']],
   [/^(config\/|examples\/|docs\/guide\/deployment\.md)/, allBut('search')],
-  [/^docs\/internals\//, ['core', 'unit', 'processes']],
-  [/^docs\/learn\//, ['unit', 'processes', 'search']],
-  [/^(docs\/|README)/, ['core', 'unit', 'processes', 'release', 'compatibility']],
-  [/^scripts\/(bench|pictures)[/.]/, ['unit', 'processes']],
-  [/^src\/kubernetes\//, ['unit', 'processes', 'release', 'compatibility']],
+  [/^docs\/internals\//, ['core', 'unit', 'processes', 'thorough', 'commands']],
+  [/^docs\/learn\//, ['unit', 'processes', 'thorough', 'commands', 'release']],
+  [/^(docs\/|README)/, allBut('search', 'browser', 'torture')],
+  [/^scripts\/(bench|pictures)[/.]/, ['thorough', 'commands']],
+  [/^src\/kubernetes\//, ['unit', 'thorough', 'release', 'compatibility']],
   [/^src\/ui\//, allBut('compatibility')],
   [/^test\/browser\/(course|support)\/.*(?<!\.test)\.ts$/, ['browser', 'cluster']],
-  [/^test\/harness\/compatibility\/(?!programs\.ts)/, ['unit', 'compatibility']],
+  [/^test\/harness\/compatibility\/(?!programs\.ts)/, ['thorough', 'compatibility']],
   [/^test\/upgrade\//, ['release']],
 ];
 

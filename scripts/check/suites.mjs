@@ -18,26 +18,28 @@ const { version } = createRequire(import.meta.url)('../../package.json');
 /** The folders of `test` that belong to each suite. All others belong to `unit`. */
 const FOLDERS = {
   check: ['house'],
-  core: [
-    ...'paxos kv storage transport repair replica host failover'.split(' '),
-    ...'monitoring api http etcd client cli'.split(' '),
-  ],
-  processes: ['processes', 'commands'],
+  core: ['paxos', 'kv', 'storage', 'http', 'etcd', 'client', 'cli', 'failover'],
+  processes: ['processes'],
+  search: ['search'],
+  thorough: ['harness', 'scripts', 'course', 'examples', 'kubernetes'],
+  commands: ['commands'],
   cluster: ['cluster'],
   browser: ['browser'],
   release: ['upgrade', 'package'],
-  search: ['search'],
   torture: ['torture', 'capacity'],
   compatibility: ['compatibility'],
   docker: ['docker'],
   'set-up': ['setup'],
 };
 
-/** A subfolder `heavy` keeps tests out of `npm test` that are slow, or need more than Node. */
+/** These subfolders keep slow tests out of `npm test`, and `thorough` also out of `.ci/run`. */
+const SUBFOLDERS = { unit: ['heavy', 'openapi'], thorough: ['thorough'] };
+
+const find = (table, name) => Object.keys(table).find((suite) => table[suite].includes(name));
+
 export function suiteOf(file) {
   const [, folder, inner] = file.split('/');
-  const suite = Object.keys(FOLDERS).find((name) => FOLDERS[name].includes(folder));
-  return inner === 'heavy' ? 'unit' : (suite ?? 'unit');
+  return find(SUBFOLDERS, inner) ?? find(FOLDERS, folder) ?? 'unit';
 }
 
 export const TEST_FILES = readdirSync(new URL('../../test', import.meta.url), { recursive: true })
@@ -50,6 +52,11 @@ function tests(name, workers, isWanted = (file) => suiteOf(file) === name) {
 }
 
 const folder = (name, workers) => tests(name, workers, (file) => file.startsWith(`${name}/`));
+
+const inProcess =
+  (...suites) =>
+  (file) =>
+    suites.includes(suiteOf(file)) && !file.startsWith('test/search/');
 
 function script(line) {
   const [name, ...args] = line.split(' ');
@@ -78,22 +85,56 @@ export const SUITES = {
     ],
   },
   core: {
-    proves: 'replication, both ports, the client and the CLI work: this is npm test',
+    proves: 'Paxos, storage, both ports, the client and the CLI work: this is npm test',
     steps: [tests('core', 3)],
   },
   unit: {
-    proves: 'all other parts and the test tools work, each in one process',
-    tools: ['age', 'curl', 'etcd', 'gcc', 'helm', 'promtool', 'rclone', 'systemd-analyze'],
+    proves: 'all other parts of the product work, each in one process',
+    tools: ['age', 'curl', 'etcd', 'gcc', 'promtool', 'rclone', 'systemd-analyze'],
     steps: [tests('unit', 3)],
   },
   processes: {
-    proves: 'the built server, the CLI and the examples work as the manual says',
-    tools: ['age', 'curl', 'etcd', 'gcc', 'go', 'promtool', 'rclone', 'setfacl', 'strace', 'tini'],
+    proves: 'the built server and CLI lose no write, open released data, and follow the manual',
+    tools: ['curl', 'strace'],
     steps: [tests('processes', 3)],
   },
+  smoke: {
+    proves: 'one view of the web UI works, and so does the upgrade from the last release',
+    onlyIfNamed: true,
+    tools: ['chromium'],
+    steps: [
+      {
+        name: 'tests of smoke',
+        workers: 2,
+        files: ['test/browser/keys.test.ts', 'test/upgrade/last-release.test.ts'],
+      },
+    ],
+  },
+  search: {
+    proves: 'the simulator, the explorer and the fuzzer find no bug, except a few planted ones',
+    // Steps that can use both cores come last, when the suites above may have ended.
+    background: [
+      ...['explore', 'fuzz --seeds 2000'].map(script),
+      script('mutants --quick --baseline 0 --only M01,M06b,M13,M14,M23a'),
+      tests('search', 2),
+    ],
+    steps: [],
+  },
+  thorough: {
+    proves: 'the slowest cases in one process, all planted bugs, the test tools and the chart',
+    tools: ['age', 'curl', 'etcd', 'gcc', 'helm', 'rclone'],
+    background: [script('fuzz --from 2001 --seeds 8000'), folder('test/search/thorough', 2)],
+    // Not in the background: two runs of `mutants` at once would overwrite each other's copies.
+    steps: [tests('thorough', 3, inProcess('thorough')), script('mutants --quick')],
+  },
+  commands: {
+    proves: 'the other commands, the scripts and the examples work as the manual says',
+    tools: ['age', 'curl', 'etcd', 'gcc', 'go', 'rclone', 'setfacl', 'tini'],
+    steps: [tests('commands', 3)],
+  },
   cluster: {
-    proves: 'real clusters survive crashes, bad disks, full memory and slow links',
-    tools: ['chromium', 'etcd', 'gcc', 'prometheus', 'promtool', 'strace'],
+    proves: 'real clusters have all features, and survive crashes, bad disks and slow links',
+    tools: ['chromium', 'curl', 'etcd', 'gcc', 'prometheus', 'promtool', 'strace'],
     steps: [tests('cluster', 3)],
   },
   browser: {
@@ -135,14 +176,6 @@ export const SUITES = {
     ],
     steps: [tests('compatibility', 2), script('compatibility --jobs 2')],
   },
-  search: {
-    proves: 'the simulator, the explorer, models and the fuzzer find only the planted bugs',
-    background: [
-      ...['mutants --quick', 'explore', 'fuzz --seeds 10000'].map(script),
-      tests('test/search', 2, (file) => /^test\/search\/(?!commands\/)/.test(file)),
-    ],
-    steps: [folder('test/search/commands', 2)],
-  },
   // The background steps have ended here. Even at their priority, they would disturb what follows.
   torture: {
     proves: 'a cluster is linearizable under random faults, and calm at its limits',
@@ -154,18 +187,6 @@ export const SUITES = {
       {
         ...script('torture --profile quick'),
         beside: [quiet(script('torture --profile production --minutes 3'))],
-      },
-    ],
-  },
-  smoke: {
-    proves: 'one view of the web UI works, and so does the upgrade from the last release',
-    onlyIfNamed: true,
-    tools: ['chromium'],
-    steps: [
-      {
-        name: 'tests of smoke',
-        workers: 1,
-        files: ['test/browser/keys.test.ts', 'test/upgrade/last-release.test.ts'],
       },
     ],
   },
@@ -192,11 +213,11 @@ export const SUITES = {
     steps: ['soak', 'production', 'controls'].map((name) => script(`torture --profile ${name}`)),
   },
   coverage: {
-    proves: 'core and unit, with V8 coverage in runs/coverage: this is npm run coverage',
+    proves: 'the tests in one process, with V8 coverage: this is npm run coverage',
     onlyIfNamed: true,
     steps: [
       {
-        ...tests('coverage', 3, (file) => ['core', 'unit'].includes(suiteOf(file))),
+        ...tests('coverage', 3, inProcess('core', 'unit', 'thorough')),
         // Instrumented code runs several times slower.
         flags: ['--coverage', '--testTimeout=600000'],
       },

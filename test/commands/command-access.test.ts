@@ -6,7 +6,7 @@ import path from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { layOutCluster } from '../support/cluster.ts';
-import { runPage } from '../processes/command-page.ts';
+import { runPage } from './command-page.ts';
 import { MAIN, SynodCommand } from '../processes/synod-command.ts';
 
 const LIMIT_MS = 30_000;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { startCluster } from '../support/cluster.ts';
-import { runPage } from '../processes/command-page.ts';
+import { runPage } from './command-page.ts';
 
 test('the commands of docs/guide/cli.md do what the page says', async () => {
   const cluster = await startCluster();

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { expect, test } from 'vitest';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { askLauncher } from '../../src/dev/local-cluster/control.ts';
-import { startFaulty, IDS } from '../processes/faulty-cluster.ts';
+import { startFaulty, IDS } from './faulty-cluster.ts';
 import { LauncherProcess } from '../processes/launcher.ts';
 
 const LIMIT_MS = 30_000;

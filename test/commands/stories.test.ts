@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { isReady } from '../../src/dev/processes/replica-status.ts';
 import { shimMissing } from '../../src/dev/shim/build.ts';
-import { startFaulty } from '../processes/faulty-cluster.ts';
+import { startFaulty } from './faulty-cluster.ts';
 
 const LIMIT_MS = 30_000;
 

@@ -40,7 +40,7 @@ async function startSite() {
 
 test('the script for the client alone takes its cluster from the environment', async () => {
   const { blocks, port, shell } = await startSite();
-  // test/processes/client.test.ts installs the package.
+  // test/cluster/client.test.ts installs the package.
   const script = blocks('sh project')
     .replace(/^npm install .*/, '')
     .replace("'synod-client'", `'${path.resolve('dist/client/client.js')}'`);

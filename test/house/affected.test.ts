@@ -57,7 +57,11 @@ describe('in a repository', () => {
     ['touch runs', ['check']],
     ['echo >> test/kv/a.test.ts', ['check', 'core']],
     ['mkdir test/kv/heavy; touch "test/kv/heavy/新 a.test.ts"; commit', ['check', 'unit']],
-    ['git rm -q docs/internals/a.md', ['check', 'core', 'unit', 'processes']],
+    ['mkdir test/kv/thorough; touch test/kv/thorough/a.test.ts', ['check', 'thorough']],
+    [
+      'git rm -q docs/internals/a.md',
+      ['check', 'core', 'unit', 'processes', 'thorough', 'commands'],
+    ],
     ['git mv src/kv/a.ts docs/internals/b.md; commit', USUAL],
     ['touch unknown', USUAL],
   ])('"%s" runs %j', (change, names) => {

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { POSSIBLE_PAIRS } from '../harness/simulator/swarm/features.ts';
 import { lacksOf, runWorld } from '../harness/simulator/tests/worlds.ts';
 
-/** `test/harness/simulator/tests/seeds.test.ts` runs the seeds before this one. */
+/** `test/search/first-seeds.test.ts` runs the seeds before this one. */
 const FIRST = 41;
 const SEEDS = 300;
 

@@ -1,4 +1,4 @@
-/** How the labs fail. Right repairs take longer to test, and are in test/search/commands/lab.test.ts. */
+/** How the labs fail. Right repairs take longer to test, and are in test/commands/lab.test.ts. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';

@@ -69,7 +69,7 @@ export interface CoreScope {
 
 /**
  * Shortcuts that make the exploration smaller and hide nothing. Each has a test that explores the
- * same scope with and without it (test/search/explorer-reductions.test.ts). They rely on what
+ * same scope with and without it (test/search/thorough/explorer-reductions.test.ts). They rely on what
  * the core does, so a bug in the core could hide behind one; `--no-reductions` does without them.
  *
  * Besides, two states of a replica count as one if they behave alike: their names leave out ticks

@@ -1,6 +1,6 @@
 /**
  * L2 for reads over links that are slow but healthy. Confirmations arrive after they were asked for
- * again, and must still count. test/replica/reads/slow-links.test.ts compares single reads and writes.
+ * again, and must still count. test/replica/thorough/slow-links.test.ts compares single reads and writes.
  */
 import { isNoopChosen } from '../../../../src/paxos/core-state.ts';
 import { check } from '../ghost/invariant.ts';

@@ -1,5 +1,5 @@
 /**
- * No probe is reached without a cause. `seeds.test.ts` checks which ones are reached.
+ * No probe is reached without a cause. `test/search` checks which ones are reached.
  */
 import { describe, expect, test } from 'vitest';
 import { CHOICE_KINDS, Choices } from '../../choices.ts';
