@@ -78,11 +78,11 @@ async function quotaOn(prefix: string) {
   return (await admin().quotas.list()).quotas.find((one) => one.prefix === prefix);
 }
 
-describe.skipIf(!hasBrowser)('two admins', () => {
-  async function openBoth(route: string): Promise<readonly [View, View]> {
-    return [await open(route), await open(route)];
-  }
+async function openBoth(route: string): Promise<readonly [View, View]> {
+  return [await open(route), await open(route)];
+}
 
+describe.skipIf(!hasBrowser)('two admins', () => {
   test('an edit of a token does not give back a right that the other has removed', async () => {
     const name = 'edited';
     await admin().auth.tokenAdd({ name, rules: [SHOP, SECRETS] });

@@ -61,7 +61,7 @@ test('three addresses become a secured cluster that needs no flag, and a fourth 
   expect(await output(`lock job -- ${path.resolve('dist/src/cli/main.js')} locks`)).toMatch(
     /\njob\t\d+\t/,
   );
-  expect(await output('upgrade')).toMatch(/^level\t9 of 9\nreplica 1\t/);
+  expect(await output('upgrade')).toMatch(/^level\t10 of 10\nreplica 1\t/);
   expect((await run('upgrade finish')).stderr).toContain('Confirm it with --yes');
   expect(await output('quorums set 3 2')).toBe(await output('quorums'));
 
