@@ -1,5 +1,6 @@
 /** Watches and waits for locks at a replica that keeps them open although it cannot serve. */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { RELEASE_MS } from '../../src/client/debts.ts';
 import { A, answer, B, C, problem, replicas, type Reply, silent } from './replicas.ts';
 
 beforeEach(() => void vi.useFakeTimers());
@@ -27,11 +28,13 @@ async function waitAt(replies: Record<string, Reply>) {
     store.lock('job'),
   ]);
   await vi.advanceTimersByTimeAsync(5_000);
-  await store.close();
-  await vi.advanceTimersByTimeAsync(100);
-  await waits;
+  const urls = seen.map(({ url }) => url);
+  // Closing asks whether the lock was granted, and no replica answers that.
+  const closed = store.close();
+  await vi.advanceTimersByTimeAsync(RELEASE_MS + 100);
+  await Promise.all([closed, waits]);
   expect(vi.getTimerCount()).toBe(0);
-  return (part: string) => seen.map(({ url }) => url).filter((url) => url.includes(part));
+  return (part: string) => urls.filter((url) => url.includes(part));
 }
 
 test.each([

@@ -136,8 +136,8 @@ describe('a data directory', () => {
 
   it('refuses a newer format and says so', async () => {
     await createIt();
-    edit('identity.json', (text) => text.replace('"format": 12', '"format": 14'));
-    await expect(openIt()).rejects.toThrow(/has format version 14.*A newer version/);
+    edit('identity.json', (text) => text.replace('"format": 13', '"format": 15'));
+    await expect(openIt()).rejects.toThrow(/has format version 15.*A newer version/);
   });
 
   it.each([

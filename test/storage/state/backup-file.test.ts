@@ -79,7 +79,7 @@ describe('a backup', () => {
   });
 
   test.each([
-    ['another version', '{"format":"synod-backup","version":11}\n', /written by a newer version/],
+    ['another version', '{"format":"synod-backup","version":12}\n', /written by a newer version/],
     ['something else', 'PK\u0003\u0004 and no line at all', /not a backup/],
     ['text', 'a line of text\n', /not a backup: name a file that "synod backup"/],
     ['nothing', '', /it is empty/],
