@@ -34,7 +34,13 @@ async function coldReplica() {
   onTestFinished(() => http.server.close());
   // As if everything had left the cache since.
   const caching = vi.spyOn(RecordCache.prototype, 'add').mockReturnValue();
-  const put = { type: 'put', value: bytes('old'), contentType: 'text/plain', prev: false } as const;
+  // A put over a value that is as short as a boolean reads its type.
+  const put = {
+    type: 'put',
+    value: bytes('the old value'),
+    contentType: 'text/plain',
+    prev: false,
+  } as const;
   await port.write({ type: 'leaseGrant', ttlMs: 3_600_000, lease: LEASE });
   await port.write({ ...put, key: 'leased', lifetime: LIFETIME });
   await port.write({ ...put, key: 'key' });

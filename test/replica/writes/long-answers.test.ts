@@ -1,13 +1,21 @@
 import { expect, test } from 'vitest';
-import { CalmWorld } from '../calm-world.ts';
+import { CalmWorld, put } from '../calm-world.ts';
 
 test.each([
   [10, 1],
   [3_000, 0],
 ])('a forwarded transaction of %i results is answered; the leader sends %i', (length, messages) => {
-  // At this level, a follower always asks for the result.
-  const world = new CalmWorld(3, {}, 0, '0.9.0').start();
+  const world = new CalmWorld(3).start();
   const [follower = 0] = world.followers;
+  // Only a follower that is behind asks for the result.
+  world.network.cut([[world.leader, follower]]);
+  world.answered(world.write(world.leader, put('missed')));
+  world.network.cut([]);
+  const isBehind = (): boolean => {
+    const learner = world.host(follower).replica?.core.learner;
+    return learner !== undefined && learner.appliedUpTo < learner.announced.upTo;
+  };
+  world.until(isBehind, 'the news of the missed slot');
   const whenMet = Array.from({ length }, () => ({ type: 'get', key: 'a' }) as const);
   const write = world.write(follower, { type: 'transaction', guards: [], whenMet });
   expect(world.answered(write)).toMatchObject([
