@@ -29,7 +29,8 @@ export function destinationOf(
 ): Destination {
   // With `--context`, ignore the environment variables, which describe a different cluster.
   const environment = options.context === undefined ? variables : {};
-  const given = options.endpoints ?? (environment['SYNOD_ENDPOINTS']?.trim() || undefined);
+  const given = options.endpoints ?? filled(environment, 'SYNOD_ENDPOINTS');
+  if (given === undefined) filled(environment, 'SYNOD_CONTEXT');
   const saved = readContexts(variables);
   const named = options.context ?? (variables['SYNOD_CONTEXT'] || undefined);
   const found = contextNamed(saved, named ?? saved.current);
@@ -52,6 +53,13 @@ export function destinationOf(
     ...fileOptions(credentials.files, context),
   };
   return { endpoints, credentials, context, isImplied, cluster };
+}
+
+/** An empty variable usually comes from an unset one, and must not lead to another cluster. */
+function filled(environment: NodeJS.ProcessEnv, name: string): string | undefined {
+  const text = environment[name]?.trim();
+  if (text === undefined || /[^\s,]/.test(text)) return text;
+  throw new UsageError(`${name} is empty: give it a value, or unset it`);
 }
 
 function withoutPassword(endpoint: string): string {

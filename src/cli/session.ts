@@ -4,6 +4,7 @@
  */
 import { type Client, connect, LockHeld, pagesOf, SynodError } from '../client/client.ts';
 import { unsent } from '../client/attempt.ts';
+import { FILE_VARIABLES } from '../client/environment.ts';
 import {
   fetchOf,
   type PlainRequest,
@@ -89,6 +90,8 @@ export class Session {
   readonly tokenFile: string | undefined;
   readonly #credentials: Credentials;
   readonly #isContextImplied: boolean;
+  /** They name the files of another cluster than that of `--context`. */
+  readonly #ignoredVariables: readonly string[];
   #client: Client | undefined;
   /** The client for short requests. It gives up early if every replica refuses connections. */
   #asker: Client | undefined;
@@ -119,6 +122,9 @@ export class Session {
     this.endpoints = destination.endpoints;
     this.context = destination.context;
     this.#isContextImplied = destination.isImplied;
+    this.#ignoredVariables = Object.values(FILE_VARIABLES).filter(
+      (name) => options.context !== undefined && environment[name],
+    );
     const source = options.timeout === undefined ? 'SYNOD_TIMEOUT' : '--timeout';
     const timeout = options.timeout ?? SYNOD_TIMEOUT ?? '';
     this.hasDefaultTimeout = timeout === '';
@@ -203,6 +209,7 @@ export class Session {
     return {
       SYNOD_ENDPOINTS: this.endpoints.join(','),
       SYNOD_TIMEOUT: `${this.timeoutMs}ms`,
+      ...Object.fromEntries(this.#ignoredVariables.map((name) => [name, ''])),
       ...this.#credentials.environment,
       ...(this.options.context !== undefined && { SYNOD_CONTEXT: this.options.context }),
     };
@@ -452,7 +459,7 @@ export function failureOf(error: SynodError, undone: string): CommandError {
   const failed = (exit: number, text = `${undone}: ${detail}`, hints: readonly string[] = []) =>
     new CommandError(exit, text, hints, error);
   if (code === 'key_not_found') return failed(EXIT.noKey);
-  if (code === 'not_a_boolean') {
+  if (code === 'wrong_type') {
     const hint = 'to make the key a string:  synod put KEY VALUE --type text/plain';
     return failed(EXIT.failed, `${undone}: ${detail.replace(/: to make [^"]*$/, '')}`, [hint]);
   }

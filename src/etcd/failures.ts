@@ -1,5 +1,5 @@
 /** Errors of the etcd port. Clients match on the code or the message, so both follow etcd. */
-import { booleanRefusal } from '../api/boolean-refusal.ts';
+import { typeRefusal } from '../api/type-refusal.ts';
 import type { Denial } from '../api/caller.ts';
 import { quotaRefusal } from '../api/quota-refusal.ts';
 import {
@@ -224,10 +224,10 @@ export function refusalIn(answer: CommandAnswer): Failure | undefined {
   // Not `ResourceExhausted`, which clients take for a rate limit or a full cluster.
   if (answer.type === 'quotaExceeded')
     return ofServer('failedPrecondition', `quota exceeded: ${quotaRefusal(answer)}`);
-  if (answer.type === 'notABoolean')
+  if (answer.type === 'wrongType')
     return ofServer(
       'failedPrecondition',
-      `${booleanRefusal(answer.key)}: to make the key a string, delete it first`,
+      `${typeRefusal(answer.key)}: to make the key a string, delete it first`,
     );
   if (answer.type === 'tooManyScanned' && answer.max === MAX_READ_BYTES) return READS_TOO_MUCH;
   return answer.type === 'usersRefused' ? USERS_FAILURES[answer.reason] : REFUSALS[answer.type];

@@ -50,7 +50,7 @@ const KINDS = {
   too_many_destinations: [409, 'There are too many backup destinations'],
   lock_held: [409, 'Another client holds the lock'],
   not_a_number: [409, 'The value is not a number'],
-  not_a_boolean: [409, 'The value is not a boolean'],
+  wrong_type: [409, 'The value does not fit the type of the key'],
   ambiguous_time: [409, 'The time matches several revisions'],
   compacted: [410, 'This part of the history is no longer kept'],
   condition_failed: [412, 'The condition does not hold'],

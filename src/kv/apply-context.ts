@@ -32,7 +32,7 @@ export interface ApplyRules {
   readonly lazyQueues: boolean;
   readonly pagedLists: boolean;
   readonly keptTypes: boolean;
-  readonly checkedBooleans: boolean;
+  readonly checkedTypes: boolean;
   readonly electedKeys: boolean;
   readonly readBudget: boolean;
 }

@@ -142,7 +142,7 @@ function applyPut(
   const { key, value } = operation;
   const contentType = typeAfter(before, operation, rules, operation.exactType === true);
   if (contentType === undefined)
-    return { writes: [], answer: { type: 'notABoolean', revision, key } };
+    return { writes: [], answer: { type: 'wrongType', revision, key } };
   const next = revision + 1;
   const item = itemAfter(before, { value, contentType, lifetime }, next);
   const created = before === undefined;

@@ -1,6 +1,6 @@
 /**
  * The content types of values that are no strings in JSON and YAML, and the rules by which a put keeps
- * them, and keeps a boolean valid. The rules are part of levels 9 and 10, so they must never change.
+ * them, and is refused if it does not fit. The rules are part of levels 9 and 10, so they must never change.
  */
 import type { ApplyRules } from './apply-context.ts';
 import { type Item, valueLength } from './item.ts';
@@ -21,6 +21,7 @@ const SCALAR =
 const BOOLEAN = /^[ \t\r\n]*(?:true|false|yes|no|on|off)[ \t\r\n]*$/i;
 /** No boolean is longer, so a put over a longer value need not read its type from the disk. */
 const BOOLEAN_BYTES = 12;
+const EMPTY_OR_NOT_FINITE = /^(?:[-+]?\.(?:inf|nan))?$/i;
 const BLANKS: ReadonlySet<number> = new Set([0x20, 0x09, 0x0d, 0x0a]);
 const OPENING_BRACKET = 0x5b;
 
@@ -30,11 +31,11 @@ export function isLiteralType(contentType: string | undefined): boolean {
   return contentType === BOOLEAN_TYPE || contentType === LITERAL_TYPE;
 }
 
-export type TypeRules = Pick<ApplyRules, 'checkedBooleans' | 'keptTypes'>;
+export type TypeRules = Pick<ApplyRules, 'checkedTypes' | 'keptTypes'>;
 
 /**
- * The content type that a put leaves. `undefined` refuses the put: the key is a boolean, and the
- * value is none. An exact put insists on its own type.
+ * The content type that a put leaves. `undefined` refuses the put: the value does not fit the
+ * key's type. An exact put insists on its own type.
  */
 export function typeAfter(
   before: Content | undefined,
@@ -44,13 +45,29 @@ export function typeAfter(
 ): string | undefined {
   const old = rules.keptTypes && !isExact ? before : undefined;
   const type = keptType(old, put);
-  if (!rules.checkedBooleans) return type;
+  if (!rules.checkedTypes) return type;
+  if (type === LITERAL_TYPE)
+    return put.contentType !== LITERAL_TYPE && isMisread(put.value) ? undefined : type;
   const isForBoolean =
     type === BOOLEAN_TYPE || (mayReplaceBoolean(old, put) && old?.contentType === BOOLEAN_TYPE);
   return isForBoolean && !isBoolean(put.value) ? undefined : type;
 }
 
-export function isBoolean(value: Uint8Array): boolean {
+/** Readers would take no text for null and a broken list for a string, and JSON has no `.inf`. */
+function isMisread(value: Uint8Array): boolean {
+  const text = new TextDecoder().decode(value).trim();
+  return text.startsWith('[') ? !isList(text) : EMPTY_OR_NOT_FINITE.test(text);
+}
+
+export function isList(text: string): boolean {
+  try {
+    return text.startsWith('[') && Array.isArray(JSON.parse(text));
+  } catch {
+    return false;
+  }
+}
+
+function isBoolean(value: Uint8Array): boolean {
   if (value.length > BOOLEAN_BYTES) return false;
   return BOOLEAN.test(Reflect.apply(String.fromCharCode, undefined, value));
 }

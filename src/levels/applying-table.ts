@@ -52,7 +52,7 @@ function rulesOf(level: Level): SlotRules {
     // A lock keeps the sender and the note of the request for it. Before, it kept neither.
     lockClaims: level >= 9,
     // A put fails if it gives a boolean key another value. Before, it was stored.
-    checkedBooleans: level >= 10,
+    checkedTypes: level >= 10,
     // A fenced put leaves the key of an election under its lock's lease. Before, it took it off.
     electedKeys: level >= 10,
     // The bytes that a transaction's guards and ranges read have a limit. Before, they had none.

@@ -43,7 +43,7 @@ test.each([
   await store.put('flag', 'true', { contentType: BOOLEAN_TYPE });
   const text = `{"key":"a","value":"v","contentType":"text/plain"}\n${line}`;
   for (const dryRun of [true, false])
-    expect(await imported(url, text, dryRun)).toMatch(/^1: .*line 2: "\w+" is a boolean/);
+    expect(await imported(url, text, dryRun)).toMatch(/^1: .*line 2: "\w+" is a typed key/);
   expect(await store.count()).toBe(1);
 });
 

@@ -334,3 +334,14 @@ test.for([jsonText, yamlText])(
     );
   },
 );
+
+test.for([
+  ['0', 'v == 0', 'yes'],
+  ['0', 'v != 0', 'no'],
+  ['10', 'v > "9"', 'yes'],
+  ['10', 'v <= "9"', 'no'],
+  ['1.10', 'v == "1.1"', 'no'],
+  ['', 'v == 0', 'no'],
+])('for the text %j, %s: %s', ([v = '', condition, answer]) => {
+  expect(withText(v, `{% if ${condition} %}yes{% else %}no{% endif %}`)).toBe(answer);
+});

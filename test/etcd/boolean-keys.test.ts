@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { BOOLEAN_TYPE } from '../../src/kv/literal-types.ts';
 import { bytes, servePort } from './served-port.ts';
 
-const REFUSAL = '9 etcdserver: "flag" is a boolean';
+const REFUSAL = '9 etcdserver: "flag" is a typed key';
 
 test('a put and a transaction fail with FailedPrecondition until the key is deleted', async () => {
   const { ask, write } = await servePort();

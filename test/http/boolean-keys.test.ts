@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { BOOLEAN_TYPE } from '../../src/kv/literal-types.ts';
 import { startStore } from '../client/store.ts';
 
-const REFUSED = { status: 409, code: 'not_a_boolean', detail: expect.stringContaining('"flag"') };
+const REFUSED = { status: 409, code: 'wrong_type', detail: expect.stringContaining('"flag"') };
 
 async function withFlag() {
   const { store } = await startStore();

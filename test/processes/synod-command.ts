@@ -49,7 +49,7 @@ export class SynodCommand {
       TMPDIR,
       XDG_CONFIG_HOME,
       AWS_EC2_METADATA_DISABLED,
-      SYNOD_ENDPOINTS: this.endpoints,
+      SYNOD_ENDPOINTS: this.endpoints || undefined,
       ...env,
     };
   }

@@ -37,7 +37,8 @@ export function exec({ options, program, session }: Call<ExecOptions>): Promise<
   const ended = new AbortController();
   const read = async (): Promise<Version> => {
     const keys = await follower.read();
-    const environment = Object.fromEntries(fitting(variablesOf(keys, options)));
+    const variables = Object.fromEntries(fitting(variablesOf(keys, options)));
+    const environment = { ...session.environment, ...variables };
     return { name: `revision ${keys.revision}`, environment };
   };
   const check = async ({ environment }: Version): Promise<void> => {

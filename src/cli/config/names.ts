@@ -49,21 +49,42 @@ export function unusable(
 
 /** The items by their keys without the prefix. Of two with one name, that of the later prefix wins. */
 export function byName({ prefixes }: PrefixesRead): ReadonlyMap<string, Item> {
-  const named = new Map<string, Item>();
+  let named = new Map<string, Item>();
   for (const { items, prefix } of prefixes) {
+    const own = new Map<string, Item>();
     for (const item of items) {
       if (item.key.includes('\uFFFD') && !isUtf8(item.keyBytes))
         throw unusable(item, 'is not UTF-8');
-      named.set(item.key.slice(prefix.length), item);
+      own.set(item.key.slice(prefix.length), item);
     }
+    if (named.size === 0) named = own;
+    else for (const [name, item] of speltAs(named, own)) named.set(name, item);
   }
   return named;
+}
+
+/** `text/html` and `text~1html` are one setting, so a later one takes the place of the earlier. */
+function speltAs(
+  earlier: ReadonlyMap<string, Item>,
+  own: ReadonlyMap<string, Item>,
+): ReadonlyMap<string, Item> {
+  const others = [...earlier.keys()].filter((name) => !own.has(name));
+  const spellings = new Map(others.map((name) => [unescapedName(name), name]));
+  return new Map(
+    Array.from(own, ([name, item]) => {
+      const path = unescapedName(name);
+      const spelling = earlier.has(name) ? name : (spellings.get(path) ?? name);
+      spellings.delete(path);
+      return [spelling, item];
+    }),
+  );
 }
 
 /** As `byName`, but a later prefix's `db` also replaces an earlier `db/host`, and the other way round. */
 export function asOneTree(read: PrefixesRead): ReadonlyMap<string, Item> {
   const [first, ...later] = read.prefixes.map((one) => byName({ ...read, prefixes: [one] }));
-  const all = later.reduce((earlier, own) => {
+  const all = later.reduce((earlier, given) => {
+    const own = speltAs(earlier, given);
     const clashes = clashesWith(own);
     const staying = [...earlier].filter(
       ([name, item]) => clashes(placeInTree(name, isEmptyObject(item))) === undefined,
@@ -124,7 +145,11 @@ export function byVariable(
           'use letters, digits and / . - _, and no digit first',
         );
       if (other !== undefined)
-        throw unusable(item, `and "${other.key}" are both the variable ${variable}`, 'rename one');
+        throw unusable(
+          item,
+          `and "${other.key}" are both the variable ${variable}`,
+          'rename one, or delete it:  synod del KEY',
+        );
       if (POWERFUL.test(variable) && !allow.includes(variable))
         throw unusable(
           item,

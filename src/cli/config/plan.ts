@@ -16,8 +16,9 @@ import { clashesWith } from './names.ts';
 import { readPrefixes } from './prefixes.ts';
 import { readSource, type SourceOptions } from './source.ts';
 import { withStoredNames } from './stored-names.ts';
-import { unescapedName } from './tree-names.ts';
-import { BOOLEAN_TYPE, isBoolean } from '../../kv/literal-types.ts';
+import { isEmptyObject, unescapedName } from './tree-names.ts';
+import { MISFIT } from '../../api/type-refusal.ts';
+import { typeAfter } from '../../kv/literal-types.ts';
 import { withType } from './typed-value.ts';
 import { placeOf, treePlaceOf, type Wanted } from './wanted.ts';
 
@@ -106,7 +107,10 @@ export async function makePlan({
     else if (isSame) unchanged += 1;
     else changes.push({ action: before ? 'change' : 'add', key, before, after });
   }
+  const isEnvFile = source.keys.every(({ envPrefix }) => envPrefix !== undefined);
   for (const before of prune ? others.values() : []) {
+    // A `.env` file cannot hold an empty object, so it says nothing by lacking one.
+    if (isEnvFile && isEmptyObject(before)) continue;
     const key = Buffer.from(before.keyBytes);
     if (before.ttlMs !== undefined) leased.push(key);
     else {
@@ -117,7 +121,7 @@ export async function makePlan({
   }
   for (const change of changes) checkValue(change, limits.valueBytes);
   for (const { action, key } of changes) if (action === 'remove') others.delete(idOf(key));
-  refuseClashes(changes, [...others.values()], prune);
+  refuseClashes(source.keys, changes, [...others.values()], prune);
   for (const key of firstFew(excluded.map(shownName)))
     session.out.note(`not pruned, because of --exclude: ${key}`);
   for (const key of firstFew(leased.map(shownName)))
@@ -146,18 +150,22 @@ function refused(wanted: Wanted, problem: string, ...hints: readonly string[]): 
 
 function checkValue({ after, before }: Change, maxBytes: number): void {
   if (after === undefined) return;
-  const { contentType = before?.contentType ?? '', value } = after;
+  const { contentType = 'text/plain', value } = after;
   if (value.length > maxBytes)
     throw refused(
       after,
       `has ${value.length} bytes; at most ${maxBytes} are allowed`,
       'leave it out, or raise limits.valueBytes',
     );
-  if (contentType === BOOLEAN_TYPE && !isBoolean(value))
+  const old = before && { contentType: before.contentType, value: before.bytes };
+  // A source with types says what it means. One without is checked as a plain put is.
+  const isExact = after.contentType !== undefined || after.isLiteral !== undefined;
+  const rules = { keptTypes: true, checkedTypes: true };
+  if (typeAfter(old, { contentType, value }, rules, isExact) === undefined)
     throw refused(
       after,
-      'is a boolean, but this value is neither true nor false',
-      'write true or false, or first make it a string:  synod put KEY VALUE --type text/plain',
+      MISFIT,
+      'correct the value, or first make it a string:  synod put KEY VALUE --type text/plain',
     );
 }
 
@@ -166,16 +174,20 @@ function checkValue({ after, before }: Change, maxBytes: number): void {
  * name with a slash beside the same path of nested names would leave readers with the old value.
  */
 function refuseClashes(
+  wanted: readonly Wanted[],
   changes: readonly Change[],
   staying: readonly Item[],
   prunes: boolean,
 ): void {
   const clashes = clashesWith(new Map(staying.map((item) => [item.key, item])));
   const paths = new Map(staying.map((item) => [unescapedName(item.key), item]));
-  for (const { action, after } of changes) {
-    if (action !== 'add' || after?.file === undefined || after.envPrefix !== undefined) continue;
+  const added = new Set(
+    changes.filter(({ action }) => action === 'add').map(({ key }) => idOf(key)),
+  );
+  for (const after of wanted) {
+    if (after.file === undefined || after.envPrefix !== undefined) continue;
     const twin = paths.get(unescapedName(after.key.toString()));
-    const other = twin ?? clashes(treePlaceOf(after));
+    const other = twin ?? (added.has(idOf(after.key)) ? clashes(treePlaceOf(after)) : undefined);
     const problem = twin
       ? 'are one setting, once with "/" inside a name and once with nested names'
       : 'would make one name both a value and an object';

@@ -3,7 +3,7 @@ import type { Item } from '../../client/item.ts';
 import { CommandError, EXIT } from '../../process/exit-status.ts';
 import { printable } from '../../process/terminal-text.ts';
 import { variableOf } from './names.ts';
-import type { Wanted } from './wanted.ts';
+import { placeOf, type Wanted } from './wanted.ts';
 
 /**
  * `PORT` is the key `port` only for a program that gets its variables with `--upper`. For any other, a
@@ -16,6 +16,7 @@ export function withStoredNames(
   { prune = false, upper = false }: { readonly prune?: boolean; readonly upper?: boolean },
 ): readonly Wanted[] {
   if (keys.every(({ envPrefix }) => envPrefix === undefined)) return keys;
+  if (upper) refuseSameInUpper(keys);
   const own = new Set(keys.map(({ key }) => key.toString()));
   const stored = new Set(items.map(({ key }) => key));
   const alike = new Map<string, Item[]>();
@@ -31,7 +32,8 @@ export function withStoredNames(
     const exactOf = ({ key }: Item): string => variableOf(key.slice(envPrefix.length));
     const [item, other] = (alike.get(variableOf(whole).toUpperCase()) ?? []).filter((one) => {
       const exact = exactOf(one);
-      const isUpperOf = name === exact.toUpperCase() && !own.has(envPrefix + exact);
+      const isUpperOf =
+        (upper ? name.toUpperCase() : name) === exact.toUpperCase() && !own.has(envPrefix + exact);
       return one.key.startsWith(envPrefix) && (name === exact || (isUpperOf && (upper || !prune)));
     });
     if (item === undefined) return wanted;
@@ -54,4 +56,20 @@ export function withStoredNames(
       );
     return { ...wanted, key: Buffer.from(item.key) };
   });
+}
+
+function refuseSameInUpper(keys: readonly Wanted[]): void {
+  const names = new Map<string, string>();
+  for (const wanted of keys) {
+    const name = wanted.key.toString().slice(wanted.envPrefix?.length);
+    const variable = variableOf(name).toUpperCase();
+    const other = names.get(variable);
+    if (other !== undefined)
+      throw new CommandError(
+        EXIT.failed,
+        `${placeOf(wanted)}: with --upper, ${other} and ${name} are both the variable ${variable}`,
+        ['keep one of them'],
+      );
+    names.set(variable, name);
+  }
 }

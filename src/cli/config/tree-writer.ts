@@ -1,5 +1,6 @@
 /** Writes keys as nested JSON or YAML. tree-reader.ts reverses it. */
 import type { Item } from '../../client/item.ts';
+import { printable } from '../../process/terminal-text.ts';
 import { textOf, unusable } from './names.ts';
 import { unescapedName } from './tree-names.ts';
 import { JSON_STRING, literalOf, literalTextOf } from './typed-value.ts';
@@ -75,19 +76,20 @@ function lines(items: ReadonlyMap<string, Item>, line: Line): string {
   const pending: string[] = [];
   /** The earlier names with which this one begins. */
   const shorter: string[] = [];
-  const withSlash = new Set<string>();
+  const withSlash = new Map<string, Item>();
   /** Beside a value `a`, both `a/b` and `a~1b` would be written as `a/b`. */
   const nameAt = (key: string, from: number, end: number, item: Item): string => {
     const own = unescapedName(key.slice(from, end));
     if (!own.includes('/')) return own;
     const id = `${from} ${key.slice(0, from)}${own}`;
-    if (withSlash.has(id))
+    const other = withSlash.get(id);
+    if (other !== undefined)
       throw unusable(
         item,
-        'gives the same name as a key with "/" for its "~1"',
+        `gives the same name as "${printable(other.key)}"`,
         'delete one of them',
       );
-    withSlash.add(id);
+    withSlash.set(id, item);
     return own;
   };
   for (const [name, item] of [...items].toSorted((a, b) => (a[0] < b[0] ? -1 : 1))) {

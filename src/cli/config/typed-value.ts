@@ -1,6 +1,6 @@
 /** Says which values are literals (booleans, numbers, nulls, lists and `{}`), and how they are stored. */
 import type { Item } from '../../client/item.ts';
-import { BOOLEAN_TYPE, isLiteralType, LITERAL_TYPE } from '../../kv/literal-types.ts';
+import { BOOLEAN_TYPE, isList, isLiteralType, LITERAL_TYPE } from '../../kv/literal-types.ts';
 import { unusable } from './names.ts';
 import { EMPTY_OBJECT, isEmptyObject } from './tree-names.ts';
 import type { Wanted } from './wanted.ts';
@@ -74,14 +74,6 @@ function textIfLiteral(value: Omit<Stored, 'key'>): string | undefined {
   if (value.contentType !== BOOLEAN_TYPE) return undefined;
   if (TRUE.test(text)) return 'true';
   return FALSE.test(text) ? 'false' : undefined;
-}
-
-function isList(text: string): boolean {
-  try {
-    return text.startsWith('[') && Array.isArray(JSON.parse(text));
-  } catch {
-    return false;
-  }
 }
 
 /** A list loses its spaces and needless escapes, as when it is read from a file. */

@@ -2,7 +2,7 @@
 import { durationMs } from '../../client/duration.ts';
 import { ConditionFailed } from '../../client/client.ts';
 import type { JsonObject } from '../../client/json.ts';
-import { booleanRefusal } from '../../api/boolean-refusal.ts';
+import { typeRefusal } from '../../api/type-refusal.ts';
 import type { Item } from '../../client/item.ts';
 import { BOOLEAN_TYPE, isLiteralType, typeAfter } from '../../kv/literal-types.ts';
 import type { Call } from '../command-tree.ts';
@@ -26,7 +26,7 @@ const BATCH_CHARS = 1_000_000;
 /** How often a batch is compared and sent while other clients change its keys. */
 const ATTEMPTS = 5;
 const BYTES_TYPE = 'application/octet-stream';
-const TYPE_RULES = { keptTypes: true, checkedBooleans: true };
+const TYPE_RULES = { keptTypes: true, checkedTypes: true };
 const FILE_OPTIONS: ReadonlySet<string> = new Set(['dryRun', 'leased', 'note']);
 
 export async function importKeys(call: Call<CopyOptions>): Promise<number | void> {
@@ -155,7 +155,7 @@ function withType(key: ImportedKey, stored: Item | undefined): ImportedPut {
   const before = stored && { contentType: stored.contentType, value: stored.bytes };
   const contentType = typeAfter(before, wanted, TYPE_RULES, put.contentType !== undefined);
   if (contentType !== undefined) return { ...put, contentType };
-  throw refusal(key.place, booleanRefusal(nameOf(key).toString('latin1')), [
+  throw refusal(key.place, typeRefusal(nameOf(key).toString('latin1')), [
     'to make the key a string, give it "contentType":"text/plain"',
   ]);
 }

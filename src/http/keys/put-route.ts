@@ -57,7 +57,7 @@ export const PUT = {
     ...CONDITION_PROBLEMS,
     ...BODY_PROBLEMS,
     'lease_expired',
-    'not_a_boolean',
+    'wrong_type',
     'level_too_low',
     'disk_full',
     'memory_full',

@@ -7,11 +7,11 @@ import type {
   Deleted,
   Incremented,
   LeaseAnswer,
-  NotABoolean,
+  WrongType,
   PutDone,
   TransactionDone,
 } from '../../kv/answer.ts';
-import { booleanRefusal } from '../../api/boolean-refusal.ts';
+import { typeRefusal } from '../../api/type-refusal.ts';
 import { MAX_DELETED_KEYS } from '../../kv/apply-context.ts';
 import { MAX_READ_BYTES } from '../../kv/transactions/read-budget.ts';
 import { MEMORY_REFUSAL, RESPONSE_REFUSAL } from '../../replica/capacity/memory-pressure.ts';
@@ -248,8 +248,8 @@ export function replyOfAnswer(answer: CommandAnswer): WriteReply {
       return { type: 'refused', revision, problem: guardsFailed(answer.failed) };
     case 'notANumber':
       return { type: 'refused', revision, problem: notANumber(answer.action) };
-    case 'notABoolean':
-      return { type: 'refused', revision, problem: notABoolean(answer) };
+    case 'wrongType':
+      return { type: 'refused', revision, problem: wrongType(answer) };
     case 'resultTooLarge': {
       const { actual, max } = answer;
       const problem = tooLarge('result_too_large', 'resultBytes', max, actual);
@@ -354,9 +354,9 @@ function notANumber(action: number | undefined): Problem {
   return new Problem('not_a_number', detail, action === undefined ? {} : { extra: { action } });
 }
 
-function notABoolean({ action, key }: NotABoolean): Problem {
-  const detail = `${booleanRefusal(key)}: to make the key a string, send \`Prefer: exact-type\``;
-  return new Problem('not_a_boolean', detail, action === undefined ? {} : { extra: { action } });
+function wrongType({ action, key }: WrongType): Problem {
+  const detail = `${typeRefusal(key)}: to make the key a string, send \`Prefer: exact-type\``;
+  return new Problem('wrong_type', detail, action === undefined ? {} : { extra: { action } });
 }
 
 /** The 404 for a missing key. `headers` are added to the response. */

@@ -59,7 +59,7 @@ const TRANSACT = {
     'guards_failed',
     'lease_expired',
     'not_a_number',
-    'not_a_boolean',
+    'wrong_type',
     'key_absent',
     'too_many_scanned',
     'transaction_too_large',

@@ -52,7 +52,8 @@ const TEXT = texts(
     type: 'Content type',
     wrongType: 'A content type has only ASCII characters, such as text/plain.',
     notJson: 'Nothing was saved: the value is not valid JSON. Correct it, or save it as text.',
-    notBoolean: 'Nothing was saved: the key is a boolean. Write true or false, or save it as text.',
+    notBoolean:
+      'Nothing was saved: the value does not fit the type of the key. Write true or false for a boolean and JSON for a list, or save it as text.',
     asText: 'Save it as text (text/plain)',
     present: (revision: number) => `Now, revision ${revision}`,
     restored: 'After restoring',
@@ -83,7 +84,8 @@ const TEXT = texts(
     type: '内容类型',
     wrongType: '内容类型只能包含 ASCII 字符，例如 text/plain。',
     notJson: '未保存：JSON 有语法错误。请先改正，或按纯文本保存。',
-    notBoolean: '未保存：该键是布尔值。请填写 true 或 false，或按纯文本保存。',
+    notBoolean:
+      '未保存：该值与键的类型不符。布尔值请填写 true 或 false，列表请填写 JSON，或按纯文本保存。',
     asText: '按纯文本（text/plain）保存',
     present: (revision: number) => `当前（修订号 ${revision}）`,
     restored: '恢复后',
@@ -200,7 +202,7 @@ export function KeyEditor({ edit, onClose }: KeyEditorProps): JSX.Element {
     } catch (error) {
       if (error instanceof SynodError && error.outcome === 'unknown')
         keepAttempt(edit, attempt, fields);
-      if (error instanceof SynodError && error.code === 'not_a_boolean') {
+      if (error instanceof SynodError && error.code === 'wrong_type') {
         noBoolean.value = fields.draft;
         verdict.value = 'refused';
         return;

@@ -112,7 +112,10 @@ export const IN_CHINESE: ReadonlyMap<string, string> = new Map([
   ['level_too_low', '集群尚未启用该功能，请先完成升级。'],
   ['lock_held', '该锁已被其他客户端持有。'],
   ['not_a_number', '该值不是数字。'],
-  ['not_a_boolean', '该键是布尔值，只能写入 true 或 false。'],
+  [
+    'wrong_type',
+    '该值与键的类型不符：布尔值只能是 true 或 false，列表必须是 JSON，且不能写入空值、.inf 或 .nan。',
+  ],
   ['compacted', '该历史版本已被压缩清理。'],
   ['condition_failed', '前置条件不满足。'],
   ['stale_fence', '锁的 Fence 编号已失效。'],

@@ -170,7 +170,7 @@ test('a source may have both a value and names below it', async () => {
 test.each([
   ['has 3000000 bytes', `A=${'x'.repeat(3_000_000)}`],
   ['must have 1 to', `${'A'.repeat(9_000)}=1`],
-  ['is a boolean', 'debug=verbose'],
+  ['is a typed key', 'debug=verbose'],
 ])('diff and apply refuse a key that %s, with its place', async (problem, line) => {
   writeFileSync(file, 'debug: false');
   await applied();

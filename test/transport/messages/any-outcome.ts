@@ -55,7 +55,7 @@ const kept = variants<KeptAnswer>({
   conditionFailed: { revision, current: optional(positive) },
   guardsFailed: { revision, failed: few(count) },
   notANumber: { revision, action: optional(count) },
-  notABoolean: { revision, key, action: optional(count) },
+  wrongType: { revision, key, action: optional(count) },
   tooManyKeys: exceeded,
   resultTooLarge: exceeded,
   tooManyScanned: exceeded,

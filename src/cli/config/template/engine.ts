@@ -22,7 +22,7 @@ import { EMPTY_OBJECT } from '../tree-names.ts';
 import { type Budget, MAX_ITEMS } from './budget.ts';
 import { isSameBoolean, LOGIC, registerConditions, selection } from './conditions.ts';
 import { asText, exact, jsonOf, Literal, parseJson } from './literal.ts';
-import { ARITHMETIC, calculate, sortedBy } from './numbers.ts';
+import { ARITHMETIC, asNumber, calculate, isSameNumber, sortedBy } from './numbers.ts';
 import { Patterns } from './patterns.ts';
 import { keepBackslashes } from './strings.ts';
 
@@ -39,6 +39,16 @@ const SPLITTING = /^(?:split|replace|remove)$/;
 const PARSED_CHARACTERS_PER_STEP = 4;
 /** For work that the budget does not see. */
 const RENDER_MS = 30_000;
+/** Liquid orders two texts by their letters, even if both are numbers. */
+const ORDERS = Object.fromEntries(
+  ['<', '<=', '>', '>='].map((name) => [
+    name,
+    (a: unknown, b: unknown, context: Context): boolean => {
+      const [left, right] = typeof a === typeof b ? [asNumber(a), asNumber(b)] : [a, b];
+      return toValueSync(defaultOperators[name]?.(left, right, context)) === true;
+    },
+  ]),
+);
 
 keepBackslashes();
 
@@ -62,6 +72,7 @@ export class Engine {
       operators: {
         ...defaultOperators,
         ...LOGIC,
+        ...ORDERS,
         contains: this.#contains,
         '==': this.#equals,
         '!=': (a: unknown, b: unknown, context: Context) => !this.#equals(a, b, context),
@@ -176,7 +187,8 @@ export class Engine {
   readonly #equals = (a: unknown, b: unknown, context: Context): boolean => {
     if (Array.isArray(a) && Array.isArray(b)) this.#budget.read(a);
     if (a === b) exact(a);
-    return isSameBoolean(a, b) || toValueSync(defaultOperators['==']?.(a, b, context)) === true;
+    if (isSameBoolean(a, b) || isSameNumber(a, b)) return true;
+    return toValueSync(defaultOperators['==']?.(a, b, context)) === true;
   };
 
   /** A stored list contains its items, also by their text, and any piece of its JSON with a quote. */

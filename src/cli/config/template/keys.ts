@@ -46,6 +46,11 @@ class Index {
     }
     for (let one = sorted[from]; one !== undefined; one = sorted[(from += 1)]) {
       if (!one[0].startsWith(prefix)) return;
+      const [name, twin] = sorted[from + 1] ?? [];
+      if (twin !== undefined && name === one[0])
+        throw new Error(
+          `the keys "${printable(one[1].key)}" and "${printable(twin.key)}" have the same name in a list: delete one of them`,
+        );
       yield [one[0].slice(prefix.length), one[1]];
     }
   }

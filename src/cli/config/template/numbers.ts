@@ -27,6 +27,21 @@ export function calculate(
   );
 }
 
+/** Text that is a number, as the number that a file would have given. */
+export function asNumber(value: unknown): unknown {
+  return typeof value === 'string' && NUMBER.test(value.trim())
+    ? new Literal(value, value.trim())
+    : value;
+}
+
+/** Two texts are equal only letter by letter: `1.10` and `1.1` may be versions. */
+export function isSameNumber(a: unknown, b: unknown): boolean {
+  const [text, other] = typeof a === 'string' ? [a, b] : [b, a];
+  if (typeof text !== 'string' || typeof other !== 'number') return false;
+  const number = asNumber(text);
+  return number instanceof Literal && number.equals(other);
+}
+
 /** Sorts `items` by their `keys`: first numbers, then text, then nil. */
 export function sortedBy(
   items: readonly unknown[],

@@ -22,6 +22,8 @@ const TEXTS = [
   '1.10',
   '',
   ' ["a"]',
+  '[a]',
+  '.inf',
   'maybe',
   'two words',
   '{}',

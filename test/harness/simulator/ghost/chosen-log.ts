@@ -335,7 +335,7 @@ export class ChosenLog {
     const level = this.#level ?? this.#firstLevel();
     this.model.hasBulkDeletes = level >= 5;
     this.model.keepsTypes = level >= 9;
-    this.model.checksBooleans = level >= 10;
+    this.model.checksTypes = level >= 10;
     this.model.hasReadBudget = level >= 10;
     leases.isLevel8 = (this.#level ?? this.#firstLevel()) >= 8;
     const token = this.#tokenOf(by);

@@ -65,7 +65,7 @@ export class StoreModel {
   /** From level 9, a put can keep the content type of a literal. */
   keepsTypes = false;
   /** From level 10, a put cannot give a boolean another value. */
-  checksBooleans = false;
+  checksTypes = false;
   /** From level 10, the bytes that a transaction reads have a limit. */
   hasReadBudget = false;
 
@@ -227,8 +227,7 @@ export class StoreModel {
     if (!allows(condition, before)) return this.#failed(before);
     const lifetime = this.#lifetimeOf(operation, at, before);
     if (lifetime === 'gone') return this.#unchanged({ type: 'leaseGone', revision: 0 });
-    if (contentType === undefined)
-      return this.#unchanged({ type: 'notABoolean', revision: 0, key });
+    if (contentType === undefined) return this.#unchanged({ type: 'wrongType', revision: 0, key });
     const mortal = lifetime === undefined ? {} : { lifetime };
     const revision = this.#revision + 1;
     const version = before === undefined ? 1 : before.version + 1;
@@ -297,7 +296,7 @@ export class StoreModel {
   }
 
   #typeRules({ exactType }: Put | Transaction): TypeRules {
-    return { keepsTypes: this.keepsTypes && !exactType, checksBooleans: this.checksBooleans };
+    return { keepsTypes: this.keepsTypes && !exactType, checksTypes: this.checksTypes };
   }
 
   #failed(before: Item | undefined): ModelResult {

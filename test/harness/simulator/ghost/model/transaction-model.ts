@@ -24,7 +24,7 @@ export interface TransactionBounds {
   /** From level 5, range guards and range deletes without `prev` have limits of their own. */
   readonly hasBulkDeletes?: boolean;
   readonly keepsTypes?: boolean;
-  readonly checksBooleans?: boolean;
+  readonly checksTypes?: boolean;
   readonly hasReadBudget?: boolean;
   /** The lifetime that a put requests. `'gone'`: its lease has ended. */
   readonly lifetimeOf: (put: PutAction, before?: Item) => Lifetime | undefined | 'gone';
@@ -237,7 +237,7 @@ class Steps {
       value: put.value,
       contentType: typeAfter(before, put, this.#bounds),
     };
-    if (contentType === undefined) this.refusal ??= { type: 'notABoolean', key, action };
+    if (contentType === undefined) this.refusal ??= { type: 'wrongType', key, action };
     const lifetime = requested === 'gone' ? undefined : requested;
     const version = this.#set(key, { contentType: contentType ?? '', value, lifetime });
     const prev = put.prev === true ? { prev: before ?? null } : {};

@@ -12,7 +12,7 @@ const DEFAULTS = new Set([
 
 export interface TypeRules {
   readonly keepsTypes?: boolean;
-  readonly checksBooleans?: boolean;
+  readonly checksTypes?: boolean;
 }
 
 const WORDS = new Set(['true', 'false', 'yes', 'no', 'on', 'off']);
@@ -26,14 +26,26 @@ export function typeAfter(
   const type = keptType(before, put, rules.keepsTypes === true);
   const isPlain = rules.keepsTypes === true && DEFAULTS.has(put.contentType);
   const meant = isPlain ? before?.contentType : put.contentType;
-  if (rules.checksBooleans !== true || meant !== 'application/vnd.synod.boolean') return type;
+  if (rules.checksTypes === true && isPlain && type === 'application/vnd.synod.literal')
+    return isClear(new TextDecoder().decode(put.value).trim()) ? type : undefined;
+  if (rules.checksTypes !== true || meant !== 'application/vnd.synod.boolean') return type;
   return WORDS.has(new TextDecoder().decode(put.value).trim().toLowerCase()) ? type : undefined;
+}
+
+function isClear(text: string): boolean {
+  if (!text.startsWith('[')) return text !== '' && text !== '.inf';
+  try {
+    return Array.isArray(JSON.parse(text));
+  } catch {
+    return false;
+  }
 }
 
 function keptType(before: Content | undefined, put: Content, keepsTypes: boolean): string {
   if (!keepsTypes || before?.contentType.startsWith('application/vnd.synod.') !== true)
     return put.contentType;
   const text = new TextDecoder().decode(put.value).trim();
-  const fits = text.startsWith('[') || /^[a-z ]*$/i.test(text) || Number.isFinite(Number(text));
+  const fits =
+    text.startsWith('[') || /^(?:[a-z ]*|\.inf)$/i.test(text) || Number.isFinite(Number(text));
   return fits && DEFAULTS.has(put.contentType) ? before.contentType : put.contentType;
 }
