@@ -47,7 +47,7 @@ export function typeAfter(
   const type = keptType(old, put);
   if (!rules.checkedTypes) return type;
   if (type === LITERAL_TYPE)
-    return put.contentType !== LITERAL_TYPE && isMisread(put.value) ? undefined : type;
+    return !isExact && isMisread(put.value) ? undefined : type;
   const isForBoolean =
     type === BOOLEAN_TYPE || (mayReplaceBoolean(old, put) && old?.contentType === BOOLEAN_TYPE);
   return isForBoolean && !isBoolean(put.value) ? undefined : type;

@@ -9,6 +9,7 @@ import { render, rendererOf } from '../../src/cli/config/render.ts';
 import { destinationOf } from '../../src/cli/destination.ts';
 import { Output } from '../../src/cli/output.ts';
 import { Session } from '../../src/cli/session.ts';
+import { LITERAL_TYPE } from '../../src/kv/literal-types.ts';
 import { startStore } from '../client/store.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { run } from './undo-commands.ts';
@@ -45,6 +46,9 @@ test.each(['', ' \n', '.inf', '-.Inf', '.nan', '[a, b, c]', '["a"'])(
     const { applied, rendered, store } = await withApplied('a.yaml', 'hosts: [a]\nport: 80');
     for (const key of ['hosts', 'port'])
       await expect(store.put(`p/${key}`, value)).rejects.toMatchObject({ code: 'wrong_type' });
+    // The web UI sends the type that the key has.
+    const typed = store.put('p/port', value, { contentType: LITERAL_TYPE });
+    await expect(typed).rejects.toMatchObject({ code: 'wrong_type' });
     expect(await applied('a.env', `port='${value}'`)).toMatch(/^1: .*"p\/port" is a typed key/);
     await store.put('p/hosts', ' ["a", "b"]\n');
     expect(await rendered({ format: 'json' })).toBe('{"hosts":["a","b"],"port":80}');
