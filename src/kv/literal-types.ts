@@ -46,8 +46,7 @@ export function typeAfter(
   const old = rules.keptTypes && !isExact ? before : undefined;
   const type = keptType(old, put);
   if (!rules.checkedTypes) return type;
-  if (type === LITERAL_TYPE)
-    return !isExact && isMisread(put.value) ? undefined : type;
+  if (type === LITERAL_TYPE) return !isExact && isMisread(put.value) ? undefined : type;
   const isForBoolean =
     type === BOOLEAN_TYPE || (mayReplaceBoolean(old, put) && old?.contentType === BOOLEAN_TYPE);
   return isForBoolean && !isBoolean(put.value) ? undefined : type;

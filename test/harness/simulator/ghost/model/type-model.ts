@@ -26,7 +26,11 @@ export function typeAfter(
   const type = keptType(before, put, rules.keepsTypes === true);
   const isPlain = rules.keepsTypes === true && DEFAULTS.has(put.contentType);
   const meant = isPlain ? before?.contentType : put.contentType;
-  if (rules.checksTypes === true && rules.keepsTypes === true && type === 'application/vnd.synod.literal')
+  if (
+    rules.checksTypes === true &&
+    rules.keepsTypes === true &&
+    type === 'application/vnd.synod.literal'
+  )
     return isClear(new TextDecoder().decode(put.value).trim()) ? type : undefined;
   if (rules.checksTypes !== true || meant !== 'application/vnd.synod.boolean') return type;
   return WORDS.has(new TextDecoder().decode(put.value).trim().toLowerCase()) ? type : undefined;
