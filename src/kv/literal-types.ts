@@ -19,8 +19,8 @@ const DEFAULT_TYPE =
 const SCALAR =
   /^[ \t\r\n]*(?:(?:[a-z"'!,; ]+|~|[-+.\de]+|0x[\da-f]+|[-+]?\.(?:inf|nan))[ \t\r\n]*)?$/i;
 const BOOLEAN = /^[ \t\r\n]*(?:true|false|yes|no|on|off)[ \t\r\n]*$/i;
-/** No boolean is longer, so a put over a longer value need not read its type from the disk. */
-const BOOLEAN_BYTES = 12;
+/** `false` and a CRLF. A put over a longer value need not read its type from the disk. */
+const BOOLEAN_BYTES = 7;
 const EMPTY_OR_NOT_FINITE = /^(?:[-+]?\.(?:inf|nan))?$/i;
 const BLANKS: ReadonlySet<number> = new Set([0x20, 0x09, 0x0d, 0x0a]);
 const OPENING_BRACKET = 0x5b;

@@ -52,10 +52,10 @@ test('only a default type gives way', () => {
 test.each([
   ['auto', BOOLEAN_TYPE, undefined],
   ['n/a', 'text/plain', undefined],
-  ['false'.padEnd(12), BOOLEAN_TYPE, BOOLEAN_TYPE],
-  ['false'.padEnd(13), BOOLEAN_TYPE, undefined],
+  ['false'.padEnd(7), BOOLEAN_TYPE, BOOLEAN_TYPE],
+  ['false'.padEnd(8), BOOLEAN_TYPE, undefined],
 ])('%j over a boolean leaves %s at level 9, and %s at level 10', (text, ...types) => {
   const put = { value: Buffer.from(text), contentType: 'text/plain' };
-  const longest = { ...stored(BOOLEAN_TYPE), value: Buffer.from('true'.padEnd(12)) };
+  const longest = { ...stored(BOOLEAN_TYPE), value: Buffer.from('true'.padEnd(7)) };
   expect([9, 10].map((level) => checkedType(longest, put, rulesAt(level), false))).toEqual(types);
 });
