@@ -1,5 +1,6 @@
 /** `synod dev`: runs replicas on this machine, restarts them, and prints their logs. */
 import { existsSync, mkdirSync } from 'node:fs';
+import path from 'node:path';
 import { isatty } from 'node:tty';
 import { wordOf } from '../config/flags.ts';
 import type { ConfigSources } from '../config/setting-sources.ts';
@@ -7,6 +8,8 @@ import { readFileText } from '../config/text-encoding.ts';
 import { messageOf } from '../runtime/errors.ts';
 import { onEndSignals } from '../process/signals.ts';
 import { complain, LogOutput, openStandardOutput } from '../process/log-output.ts';
+import { whileLocked } from '../recovery/directory-lock.ts';
+import { openScratch } from '../recovery/scratch-directory.ts';
 import { type CalledAs, SYNOD } from './called-as.ts';
 import {
   addressesOf,
@@ -88,7 +91,7 @@ export async function runCluster(
   try {
     const earlier = Array.from({ length: existing?.replicas ?? 0 }, (_, index) => index + 1);
     await endOrphans(folder, earlier, report);
-    if (fresh) deleteCluster(folder);
+    if (fresh) await deleteUnused(folder, earlier);
     const taken = await portsInUse(launcher.addresses);
     if (taken.length > 0) {
       throw new Error(`in use: port ${taken.join(', port ')}; choose others with --port BASE`);
@@ -155,4 +158,15 @@ function stopOnSignals(launcher: Launcher, { output, report }: Screen): void {
   // Without a terminal, as under nohup, SIGHUP is ignored.
   const hasTerminal = [0, 1, 2].some((fd) => isatty(fd));
   process.on('SIGHUP', (signal) => (hasTerminal ? stop(signal) : undefined));
+}
+
+/** A replica that was started by hand is no orphan, and may still have its directory open. */
+async function deleteUnused(folder: string, ids: readonly number[]): Promise<void> {
+  const directories = ids.map((id) => path.join(folder, `replica-${id}`));
+  const scratch = await openScratch(undefined, []);
+  try {
+    await whileLocked(directories, scratch.path, () => deleteCluster(folder));
+  } finally {
+    await scratch.remove();
+  }
 }

@@ -1,6 +1,6 @@
 /** Locks a data directory without changing any of its files. */
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdtempSync, readdirSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import {
   type DatabaseLock,
   lockDatabase,
@@ -29,6 +29,22 @@ export async function lockDirectory(
   } catch (error) {
     await release();
     throw error;
+  }
+}
+
+/** Runs `work` with all databases of the data directories locked. Throws first if one is in use. */
+export async function whileLocked(
+  roots: readonly string[],
+  scratch: string,
+  work: () => void,
+): Promise<void> {
+  const held: DatabaseLock[] = [];
+  try {
+    for (const root of new Set(roots.map((one) => resolve(one)).filter(existsSync)))
+      held.push(await lockDirectory(root, readdirSync(root), mkdtempSync(join(scratch, 'locks-'))));
+    work();
+  } finally {
+    for (const one of held) await one.release();
   }
 }
 

@@ -1,11 +1,15 @@
 /** What every kind of restore does about signals, revisions, and the tokens in the data. */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
+import { createServer } from 'node:net';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import { connect } from '../../src/client/client.ts';
 import { inputStream } from '../../src/recovery/input-stream.ts';
 import { restoreBackup } from '../../src/recovery/restore-backup.ts';
+import { prepareFolder } from '../../src/dev/local-cluster/data-folder.ts';
+import { holdNewLock } from '../../src/storage/database/closed-database.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { eventually } from '../support/until.ts';
 import { freeBasePort } from './launcher.ts';
@@ -16,6 +20,8 @@ import { startCluster } from '../support/cluster.ts';
 const BACKUP = path.resolve('test/released/ed42f289/release.backup');
 const REVOKED = 'revoked after the end of this archive, backup or log are valid again';
 const VOID = 'that were made after this data do not work';
+
+const refused = (why: string) => ({ status: 1, stderr: expect.stringContaining(why) });
 
 /** Sends the signal once a new data directory has its first files, or a new backup its content. */
 function signalledMidway(signal: NodeJS.Signals): NodeJS.ProcessEnv {
@@ -96,6 +102,36 @@ test('the next command removes the copies of one that was killed, but not of one
   await stopped.ended;
   expect(await synod.run(restore, { cwd })).toMatchObject({ status: 0 });
   expect(files().filter((file) => file.includes('synod-scratch-'))).toEqual([]);
+});
+
+test('init --restore moves nothing while a paused replica has its port or its directory', async () => {
+  const { cwd, port, synod } = await openFolder();
+  await synod.run(['init', `127.0.0.1:${port}`], { cwd });
+  const restore = (...hosts: string[]) =>
+    synod.run(['init', '--restore', BACKUP, ...hosts], { cwd });
+  const silent = createServer((socket) => socket.on('error', () => undefined).resume());
+  await once(silent.listen(port, '127.0.0.1'), 'listening');
+  const beside = await restore().finally(() => silent.close());
+  expect(beside).toMatchObject(refused('accept connections'));
+  const data = path.join(cwd, 'synod-cluster', `127.0.0.1-${port}`, 'data');
+  const lock = await holdNewLock(path.join(data, 'replica', 'log'));
+  expect(await restore()).toMatchObject(refused('replica is in use'));
+  expect(await restore(`127.0.0.1:${port + 10}`)).toMatchObject(refused('replica is in use'));
+  expect(readdirSync(data)).toEqual(['replica']);
+  await lock.release();
+  expect(await restore()).toMatchObject({ status: 0 });
+});
+
+test('dev --fresh deletes no directory that is in use', async () => {
+  const { cwd, port, synod } = await openFolder();
+  prepareFolder(path.join(cwd, 'data'), { replicas: 1, port });
+  const log = path.join(cwd, 'data', 'replica-1', 'log');
+  const lock = await holdNewLock(log);
+  const fresh = await synod
+    .run(['dev', '--fresh', '--port', `${port}`], { cwd })
+    .finally(() => lock.release());
+  expect(fresh).toMatchObject(refused('replica-1 is in use'));
+  expect(existsSync(log)).toBe(true);
 });
 
 test('dev --restore can be interrupted, and serves a cluster with tokens, also after a restart', async () => {

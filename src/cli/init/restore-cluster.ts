@@ -4,17 +4,18 @@
  */
 import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { connect } from '../../client/client.ts';
 import type { JsonObject } from '../../client/json.ts';
 import { shellCommand } from '../../client/shell-words.ts';
 import { isLoopback } from '../../config/loopback.ts';
 import type { Config } from '../../config/settings-schema.ts';
 import { SYNOD } from '../../dev/called-as.ts';
 import { CommandError, EXIT, UsageError } from '../../process/exit-status.ts';
+import { whileLocked } from '../../recovery/directory-lock.ts';
 import { openScratch } from '../../recovery/scratch-directory.ts';
 import { clusterIdIn, writeFoundingRecord } from '../../storage/directory/founding-record.ts';
 import { dataWarnings } from '../backup/new-member.ts';
 import { restoreReplicas } from '../backup/restore.ts';
+import { acceptsConnections } from '../backup/second-cluster.ts';
 import type { RestoreFlags } from '../backup/source-options.ts';
 import { LOCAL, readContexts, withContext, writeContexts } from '../contexts.ts';
 import type { Output } from '../output.ts';
@@ -38,7 +39,6 @@ interface OldMachine extends Machine {
   readonly settings: JsonObject;
 }
 
-const ASK_MS = 2_000;
 /** The file with the restored cluster's id. install.sh reads it to find the `restored-ID` data. */
 const RESTORED = 'restored';
 
@@ -51,12 +51,16 @@ export async function restoreCluster(
   const old = oldMachines(folder);
   const machines = hosts.length > 0 ? parseMachines(hosts) : sameMachines(old);
   const retired = old.filter((one) => !machines.some((machine) => isSame(machine, one)));
-  await refuseRunning(
-    folder,
-    old.filter((one) => retired.includes(one) || isLoopback(one.host)),
-  );
+  const stopped = old.filter((one) => retired.includes(one) || isLoopback(one.host));
+  await refuseRunning(stopped);
+  const replaced = [
+    ...stopped.map(({ config }) => config.dataDir),
+    ...machines.filter(({ host }) => isLoopback(host)).map((one) => dataIn(folder.pathOf(one))),
+  ];
   const scratch = await openScratch(folder.path, []);
   try {
+    // Refuse before the long part. The locks are taken again for the move.
+    await whileLocked(replaced, scratch.path, () => undefined);
     const dataOf = ({ id }: Machine): string => path.join(scratch.path, `${id}`);
     const [first, ...others] = machines.map((machine) => {
       const { id, ...address } = memberOf(machine);
@@ -68,12 +72,14 @@ export async function restoreCluster(
     for (const machine of machines) {
       await folder.addMachine(machine, settingsOf(machine, machines, old));
     }
-    // Nothing is awaited from here on, so a signal cannot leave only some machines with new data.
-    for (const machine of machines) {
-      placeData(folder.pathOf(machine), dataOf(machine), clusterId, isLoopback(machine.host));
-    }
-    for (const { place } of retired)
-      move(place, path.join(folder.path, 'retired', clusterId, path.basename(place)));
+    // Nothing is awaited in here, so a signal cannot leave only some machines with new data.
+    await whileLocked(replaced, scratch.path, () => {
+      for (const machine of machines) {
+        placeData(folder.pathOf(machine), dataOf(machine), clusterId, isLoopback(machine.host));
+      }
+      for (const { place } of retired)
+        move(place, path.join(folder.path, 'retired', clusterId, path.basename(place)));
+    });
     out.line(
       `Restored ${keyCount(made.keys)} as of ${made.moment}, as the new cluster ${clusterId}.`,
     );
@@ -112,20 +118,15 @@ function isSame(one: Machine, other: Machine): boolean {
  * Throws if an old replica is still running on a retired or local machine. install.sh will not run
  * there to stop it, so it would keep serving old data.
  */
-async function refuseRunning(folder: ClusterFolder, machines: readonly Machine[]): Promise<void> {
-  const answers = await Promise.allSettled(
-    machines.map((machine) =>
-      connect(memberOf(machine).clientUrl, {
-        timeoutMs: ASK_MS,
-        ...folder.credentials(),
-      }).maintenance.live(),
-    ),
+async function refuseRunning(machines: readonly Machine[]): Promise<void> {
+  const accepts = await Promise.all(
+    machines.map((machine) => acceptsConnections(memberOf(machine).clientUrl)),
   );
-  const running = machines.filter((_, at) => answers[at]?.status === 'fulfilled');
+  const running = machines.filter((_, at) => accepts[at]);
   if (running.length === 0) return;
   throw new CommandError(
     EXIT.failed,
-    'nothing was changed: old replicas are still running. Stop them first:',
+    'nothing was changed: old replicas are still running or paused, since their ports accept connections. Stop them first:',
     running.map(stopCommand),
   );
 }
@@ -158,10 +159,14 @@ function settingsOf(
   };
 }
 
+function dataIn(place: string): string {
+  return path.join(place, 'data', 'replica');
+}
+
 /** Stages restored data for install.sh, or installs it directly if the replica runs locally. */
 function placeData(place: string, data: string, clusterId: string, isHere: boolean): void {
   if (isHere) {
-    const replica = path.join(place, 'data', 'replica');
+    const replica = dataIn(place);
     const record = path.join(place, 'founded', 'config.id');
     const old = clusterIdIn(replica);
     if (old !== undefined) writeFoundingRecord(record, old, 0);
