@@ -20,7 +20,7 @@ import { Endpoints } from './endpoints.ts';
 import { Aborted, errorOf, type Outcome } from './errors.ts';
 import type { Key } from './names.ts';
 import { OverdueAttempts, type Tried } from './overdue-attempts.ts';
-import { ReadinessProbes } from './readiness-probes.ts';
+import { Patience, ReadinessProbes } from './readiness-probes.ts';
 import { BufferedResponse, StreamedResponse } from './responses.ts';
 import { TokenRotation } from './token-rotation.ts';
 import type { PlainRequest, PlainResponse, Transport } from './transport.ts';
@@ -130,6 +130,8 @@ interface Attempt<T> {
   readonly limitMs: number;
   /** Extra time granted to an attempt that has already connected when its timeout expires. */
   readonly extraMs: number;
+  /** Set if the server may block. */
+  readonly patience: Patience | undefined;
   readonly read: Read<T>;
   readonly endings: Endings;
 }
@@ -279,6 +281,7 @@ export class Requests {
     };
     let refusals = 0;
     const causes = new Causes();
+    const patience = (request.waitMs ?? 0) > 0 ? new Patience(timeoutMs) : undefined;
     for (let tries = 1; ; tries += 1) {
       const asked = currentToken();
       const text = isPending(asked) ? await asked : asked;
@@ -292,7 +295,7 @@ export class Requests {
       const leftMs = Math.min(untilMs - beganMs - limitMs, RETRIED_MS);
       const isPatient = request.isPatient === true || overdue !== undefined;
       const extraMs = isPatient ? Math.max(0, leftMs) : (request.waitMs ?? 0);
-      const attempt = { endpoint, headers, limitMs, extraMs, read, endings };
+      const attempt = { endpoint, headers, limitMs, extraMs, patience, read, endings };
       const tried = await (overdue?.run((onOverdue) => this.#try(request, attempt, onOverdue)) ??
         this.#try(request, attempt));
       if (tried.type === 'succeeded') return tried.value;
@@ -304,7 +307,10 @@ export class Requests {
       if (outcome === 'unknown') forgottenMs = Math.min(forgottenMs, beganMs + RETRIED_MS);
       throwIfEnded(endings, outcome);
       const hasArrived = !failed.isSilent || failed.outcome !== 'not_applied';
-      if (hasArrived) untilMs = Math.min(latestMs, untilMs + tookMs);
+      // Waiting for a lock does not count against the timeout, unless the cluster is silent.
+      if (!failed.isSilent) patience?.heard();
+      const silentMs = Math.min(tookMs, patience?.silentMs ?? 0);
+      if (hasArrived) untilMs = Math.min(latestMs, untilMs + tookMs - silentMs);
       const hasWaited = (request.waitMs ?? 0) > 0 && tookMs > REFUSAL_MS;
       if (hasWaited && failed.status === 401) {
         this.#graceEndsMs = undefined;
@@ -364,7 +370,7 @@ export class Requests {
       if (longerMs() > 0) onOverdue?.(noAnswer(unanswered(attempt.limitMs)));
       return longerMs();
     });
-    if (canMove(request)) this.#probes.guard(endpoint, cutoff);
+    if (canMove(request)) this.#probes.guard(endpoint, cutoff, attempt.patience);
     const { authorization } = headers;
     const sent = { endpoint, authorization, sentAtMs: performance.now(), cutoff };
     try {

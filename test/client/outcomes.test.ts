@@ -105,7 +105,9 @@ test('only the time in which a replica has the request counts as waiting for a l
     expect(failed).toHaveBeenCalledWith(expect.objectContaining(UNAVAILABLE));
   }
   const restarting = inTurn(after(20_000, broken), down, after(25_000, locked), locked);
-  const lock = replicas({ [A]: restarting }, { timeoutMs: 1_000 }).store.lock('a');
+  const alive: Reply = (request) =>
+    request.url.endsWith('/readyz') ? new Response('ready\n') : restarting(request);
+  const lock = replicas({ [A]: alive }, { timeoutMs: 1_000 }).store.lock('a');
   await vi.advanceTimersByTimeAsync(46_000);
   expect((await lock).fence.number).toBe(3);
 });

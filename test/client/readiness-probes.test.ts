@@ -56,6 +56,38 @@ test.each<[string, Reply, Reply]>([
   expect(sent(`${A}/readyz`)).toHaveLength(2);
 });
 
-test('a client with one endpoint sends no probes', async () => {
-  expect((await waitAt({ [A]: quiet(ready) }))('readyz')).toEqual([]);
+test('a watch of a client with one endpoint sends no probes', async () => {
+  const { seen, store } = replicas({ [A]: quiet(ready) });
+  const next = Promise.allSettled([store.watch({ key: 'k' })[Symbol.asyncIterator]().next()]);
+  await vi.advanceTimersByTimeAsync(5_000);
+  await Promise.all([store.close(), next, vi.advanceTimersByTimeAsync(100)]);
+  expect(seen).toHaveLength(1);
+});
+
+const slow: Reply = async (request) => {
+  await new Promise((resolve) => setTimeout(resolve, 3_000));
+  return ready(request);
+};
+
+test.each<[string, Reply[], number, number | undefined]>([
+  ['all are frozen', [silent, silent, silent], 1_500, 3_500],
+  ['all are frozen for longer than one request waits', [silent, silent], 40_000, 42_000],
+  ['the only one is frozen', [silent], 10_000, 12_000],
+  ['one is frozen, and the other not ready', [silent, unready], 1_500, 3_500],
+  ['one is frozen, and the other ready', [silent, ready], 1_500, undefined],
+  ['the only one is ready', [ready], 1_500, undefined],
+  ['the only one is slow', [slow], 4_000, undefined],
+])('a lock gives up only after a silence of timeoutMs: %s', async (_, probes, timeoutMs, endMs) => {
+  const { store } = replicas(
+    Object.fromEntries(probes.map((one, at) => [[A, B, C][at], quiet(one)])),
+  );
+  const beganMs = performance.now();
+  let ended: unknown;
+  store
+    .lock('job', { timeoutMs })
+    .catch(({ code }) => (ended = [code, performance.now() - beganMs]));
+  await vi.advanceTimersByTimeAsync(endMs ?? 25_000);
+  expect(ended).toEqual(endMs && ['no_answer', endMs]);
+  await Promise.all([store.close(), vi.advanceTimersByTimeAsync(5_000)]);
+  expect(vi.getTimerCount()).toBe(0);
 });
