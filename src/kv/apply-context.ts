@@ -35,6 +35,7 @@ export interface ApplyRules {
   readonly checkedTypes: boolean;
   readonly electedKeys: boolean;
   readonly readBudget: boolean;
+  readonly untypedLists: boolean;
 }
 
 export interface ApplyContext extends Moment {

@@ -53,7 +53,8 @@ export function usedByAction(
     return readsKey ? [...lease, action.key] : lease;
   }
   if (action.type === 'delete') return action.prev === true ? [action.key] : NO_KEYS;
-  return action.type === 'get' || action.type === 'increment' ? [action.key] : NO_KEYS;
+  if (action.type === 'increment') return [...leaseRecordOf(action.lifetime), action.key];
+  return action.type === 'get' ? [action.key] : NO_KEYS;
 }
 
 export function usesOldType(

@@ -53,10 +53,12 @@ function rulesOf(level: Level): SlotRules {
     lockClaims: level >= 9,
     // A put fails if it gives a boolean key another value. Before, it was stored.
     checkedTypes: level >= 10,
-    // A fenced put leaves the key of an election under its lock's lease. Before, it took it off.
+    // A fenced write leaves the key of an election under its lock's lease. Before, it took it off.
     electedKeys: level >= 10,
     // The bytes that a transaction's guards and ranges read have a limit. Before, they had none.
     readBudget: level >= 10,
+    // A list without values has no content types. Before, it read every value for its type.
+    untypedLists: level >= 10,
   });
 }
 

@@ -107,7 +107,7 @@ export interface List extends ListOptions {
   readonly limit: number;
   /** Return only keys, without their items. */
   readonly keysOnly: boolean;
-  /** Return each item's metadata, with an empty value. */
+  /** Return each item's metadata, with an empty value and, from level 10, no content type. */
   readonly withoutValues?: boolean;
 }
 
@@ -115,6 +115,8 @@ export interface IncrementAction {
   readonly type: 'increment';
   readonly key: Key;
   readonly by: number;
+  /** For a key that it creates. No command has it: only leases/elected-key.ts sets it. */
+  readonly lifetime?: RequestedLifetime | undefined;
 }
 
 /**

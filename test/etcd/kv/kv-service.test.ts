@@ -313,6 +313,14 @@ describe('Txn', () => {
 
 const times = <T>(one: T): T[] => Array.from({ length: 100 }, () => one);
 
+test('a `keys_only` range in a Txn that writes does not count the values', async () => {
+  const { ask } = await servePort();
+  for (const key of 'abc') await ask('Put', { key: bytes(key), value: Buffer.alloc(2 ** 19) });
+  const ranges = times(get('a', { range_end: bytes('d'), keys_only: true }));
+  const { responses } = await ask('Txn', { success: [...ranges, put('w')] });
+  expect(responses[99]?.response_range?.kvs.map(({ version }) => version)).toEqual([1, 1, 1]);
+});
+
 test('a Txn that looks at too many bytes is refused, whether or not it writes', async () => {
   const { ask } = await servePort();
   for (const key of 'abc') await ask('Put', { key: bytes(key), value: Buffer.alloc(2 ** 19) });

@@ -362,6 +362,10 @@ const inBranch = (...whenMet: Action[]) => ({ type: 'transaction', guards: [], w
 describe('the key of an election', () => {
   const put = { type: 'put', key: 'l', value: Uint8Array.of(2), contentType: '' } as const;
   const plain = { ...put, prev: false };
+  const anew: Action[] = [
+    { type: 'delete', key: 'l' },
+    { type: 'increment', key: 'l', by: 1 },
+  ];
   const failing = [{ type: 'exists', key: 'l', operand: false }] as const;
 
   it.each<[string, Operation, boolean, { level?: number; fence?: string; lease?: number }?]>([
@@ -369,7 +373,17 @@ describe('the key of an election', () => {
     ['a transaction', inBranch(put), true],
     ['a nested `else`', inBranch({ ...inBranch(), guards: failing, otherwise: [put] }), true],
     ['a delete and a put', inBranch({ type: 'delete', key: 'l' }, put), true],
-    ['a put with a TTL', { ...plain, lifetime: { type: 'ttl', ttlMs: 5 } }, false],
+    ['a put with a TTL', { ...plain, lifetime: { type: 'ttl', ttlMs: 5 } }, true],
+    ['a transaction with a TTL', inBranch({ ...put, lifetime: { type: 'ttl', ttlMs: 5 } }), true],
+    ['a put with another lease', { ...plain, lifetime: { type: 'lease', lease: 2 } }, true],
+    ['a delete and an increment', inBranch(...anew), true],
+    [
+      'a delete and an increment of a key that has another lease',
+      inBranch(...anew),
+      false,
+      { lease: 2 },
+    ],
+    ['a delete and an increment at level 9', inBranch(...anew), false, { level: 9 }],
     ['a put with the fence of another lock', plain, false, { fence: 'm' }],
     ['a put of a key that has another lease', plain, false, { lease: 2 }],
     ['a put at level 9', plain, false, { level: 9 }],
@@ -386,7 +400,10 @@ describe('the key of an election', () => {
     both({ ...plain, lifetime: { type: 'lease', lease } });
     both(operation, { name, fence: name === 'l' ? 1 : 2 });
     const item = store.items.get('l');
-    expect([item?.revision, item?.lifetime?.type === 'lease']).toEqual([4, stays]);
+    expect([item?.revision, item?.lifetime]).toEqual([
+      4,
+      stays ? { type: 'lease', lease } : undefined,
+    ]);
     expect(item).toEqual(model.itemAt('l', 4));
     store.checkRecords();
   });

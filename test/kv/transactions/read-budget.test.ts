@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { View } from '../../../src/kv/apply-context.ts';
-import { applySteps } from '../../../src/kv/apply.ts';
+import { apply, applySteps } from '../../../src/kv/apply.ts';
 import { compareBytes } from '../../../src/kv/bytes.ts';
 import { UnreadItem } from '../../../src/kv/item.ts';
 import type { Action, Guard, Transaction } from '../../../src/kv/transactions/transaction.ts';
@@ -104,11 +104,6 @@ describe('the budget', () => {
     ['an inner guard', txn([below('a')], [txn([below('b')])]), 2 * 1024],
     ['a list by value', txn([], [{ ...byValue, end: 'c' }]), 2 * (1024 + 129)],
     [
-      'a list without values',
-      txn([], [{ ...LIST, start: 'b', keysOnly: false, withoutValues: true }]),
-      1024,
-    ],
-    [
       'long keys',
       txn([below('b'), { type: 'exists', key: 'k', end: 'l', operand: true }]),
       1024 + 1128,
@@ -124,6 +119,21 @@ describe('the budget', () => {
     expect(answer(0)).toMatchObject({ type: 'transaction', succeeded: true });
     expect(answer(1)).toMatchObject(REFUSAL);
     expect(answer(1, 9)).toMatchObject({ type: 'transaction', succeeded: true });
+  });
+
+  it('is not spent on a list without values, which from level 10 reads none', () => {
+    const facts = { createRevision: 1, revision: 1, version: 1 };
+    let reads = 0;
+    const read = () => ((reads += 1), { value: ZEROS, contentType: 'image/png', ...facts });
+    const view: View = { item: () => new UnreadItem(facts, BUDGET, read), scan: () => ['a'] };
+    const list = txn([], [{ ...LIST, keysOnly: false, withoutValues: true }]);
+    const answer = (level: number) =>
+      apply(view, list, contextAt(1, { rules: rulesAt(level) }), limits).answer;
+    const typed = (contentType: string) => ({
+      results: [{ items: [{ item: { contentType, value: new Uint8Array(), ...facts } }] }],
+    });
+    expect([answer(10), reads]).toMatchObject([typed(''), 0]);
+    expect([answer(9), reads]).toMatchObject([typed('image/png'), 1]);
   });
 
   it('refuses what the model refuses', () => {
@@ -145,7 +155,12 @@ describe('the budget', () => {
       key.map((start) => ({ ...LIST, start, count: true })),
       key.map((start) => ({ ...LIST, start, keysOnly: false, withoutValues: true })),
     );
-    const bounds = { maxChangedKeys: 100_000, hasBulkDeletes: true, hasReadBudget: true };
+    const bounds = {
+      maxChangedKeys: 100_000,
+      hasBulkDeletes: true,
+      hasReadBudget: true,
+      hasUntypedLists: true,
+    };
     const seen = new Set<string>();
     const sizes = fc.record({ a: size, b: size, c: size });
     fc.assert(

@@ -337,6 +337,7 @@ export class ChosenLog {
     this.model.keepsTypes = level >= 9;
     this.model.checksTypes = level >= 10;
     this.model.hasReadBudget = level >= 10;
+    this.model.hasUntypedLists = level >= 10;
     leases.isLevel8 = (this.#level ?? this.#firstLevel()) >= 8;
     const token = this.#tokenOf(by);
     if (operation.type === 'lockAcquire' && level >= 9)

@@ -68,6 +68,7 @@ export class StoreModel {
   checksTypes = false;
   /** From level 10, the bytes that a transaction reads have a limit. */
   hasReadBudget = false;
+  hasUntypedLists = false;
 
   constructor(maxChangedKeys: number, leases: LeaseLimits = DEFAULT_LEASE_LIMITS) {
     this.#maxChangedKeys = maxChangedKeys;
@@ -208,16 +209,16 @@ export class StoreModel {
     return this.#changed({ ...answer, revision: next }, []);
   }
 
-  /** A leader's key stays under the lease of its lock, unless the put names another end. */
-  #lifetimeOf({ key, lifetime }: PutAction, { fenced, timeMs }: ModelMoment, before?: Item) {
+  /** A leader's key stays under the lease of its lock, whatever end the write names. */
+  #lifetimeOf(
+    { key, lifetime }: Pick<PutAction, 'key' | 'lifetime'>,
+    { fenced, timeMs }: ModelMoment,
+    before?: Item,
+  ) {
     const held = this.#items.get(key)?.lifetime;
     const isElected =
       key === fenced && held?.type === 'lease' && held.lease === this.leases.leaseOf(key);
-    return this.leases.lifetimeOf(
-      lifetime ?? (isElected ? held : undefined),
-      timeMs,
-      before?.lifetime,
-    );
+    return this.leases.lifetimeOf(isElected ? held : lifetime, timeMs, before?.lifetime);
   }
 
   #put(operation: Put, at: ModelMoment): ModelResult {
@@ -284,10 +285,18 @@ export class StoreModel {
   #transaction(transaction: Transaction, at: ModelMoment): ModelResult {
     const next = this.#revision + 1;
     const maxChangedKeys = this.#maxChangedKeys;
-    const lifetimeOf = (put: PutAction, before?: Item) => this.#lifetimeOf(put, at, before);
+    const lifetimeOf = (put: Pick<PutAction, 'key' | 'lifetime'>, before?: Item) =>
+      this.#lifetimeOf(put, at, before);
     const types = this.#typeRules(transaction);
-    const { hasBulkDeletes, hasReadBudget } = this;
-    const bounds = { maxChangedKeys, lifetimeOf, hasBulkDeletes, hasReadBudget, ...types };
+    const { hasBulkDeletes, hasReadBudget, hasUntypedLists } = this;
+    const bounds = {
+      maxChangedKeys,
+      lifetimeOf,
+      hasBulkDeletes,
+      hasReadBudget,
+      hasUntypedLists,
+      ...types,
+    };
     const outcome = modelTransaction(this.#items, transaction, next, bounds);
     const { after, answer, written } = outcome;
     if (after === undefined) return this.#unchanged({ ...answer, revision: 0 });

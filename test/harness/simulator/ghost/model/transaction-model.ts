@@ -26,8 +26,12 @@ export interface TransactionBounds {
   readonly keepsTypes?: boolean;
   readonly checksTypes?: boolean;
   readonly hasReadBudget?: boolean;
+  readonly hasUntypedLists?: boolean;
   /** The lifetime that a put requests. `'gone'`: its lease has ended. */
-  readonly lifetimeOf: (put: PutAction, before?: Item) => Lifetime | undefined | 'gone';
+  readonly lifetimeOf: (
+    put: Pick<PutAction, 'key' | 'lifetime'>,
+    before?: Item,
+  ) => Lifetime | undefined | 'gone';
 }
 
 export interface TransactionOutcome {
@@ -251,7 +255,10 @@ class Steps {
     const number = sum ?? 0;
     const contentType = before?.contentType ?? 'text/plain';
     const value = new TextEncoder().encode(`${number}`);
-    const version = this.#set(key, { contentType, value, lifetime: before?.lifetime });
+    const kept = before === undefined ? this.#bounds.lifetimeOf({ key }) : before.lifetime;
+    if (kept === 'gone') this.refusal ??= { type: 'leaseGone', action };
+    const lifetime = kept === 'gone' ? undefined : kept;
+    const version = this.#set(key, { contentType, value, lifetime });
     return { type: 'incremented', key, number, created: before === undefined, version };
   }
 
@@ -263,11 +270,12 @@ class Steps {
       if (list.order?.by === 'value') this.#read(VALUE_BYTES + item.value.length);
     }
     const result = listed(all, list);
-    if (list.withoutValues === true && !list.keysOnly && result.type === 'listed') {
-      for (const { key } of result.items)
-        this.#read(VALUE_BYTES + (this.items.get(key)?.value.length ?? 0));
-    }
-    return result;
+    const isUntyped = list.withoutValues === true && this.#bounds.hasUntypedLists === true;
+    if (!isUntyped || result.type !== 'listed') return result;
+    const items = result.items.map(({ item, key }) =>
+      item === undefined ? { key } : { key, item: { ...item, contentType: '' } },
+    );
+    return { ...result, items };
   }
 
   /** Returns the item's version. */
