@@ -127,9 +127,8 @@ test('dev --fresh deletes no directory that is in use', async () => {
   prepareFolder(path.join(cwd, 'data'), { replicas: 1, port });
   const log = path.join(cwd, 'data', 'replica-1', 'log');
   const lock = await holdNewLock(log);
-  const fresh = await synod
-    .run(['dev', '--fresh', '--port', `${port}`], { cwd })
-    .finally(() => lock.release());
+  const fresh = await synod.run(['dev', '--fresh', '--port', `${port}`], { cwd });
+  await lock.release();
   expect(fresh).toMatchObject(refused('replica-1 is in use'));
   expect(existsSync(log)).toBe(true);
 });
