@@ -215,6 +215,12 @@ export class Session {
     };
   }
 
+  /** For a program that may have a cluster of its own: nothing, unless options chose this one. */
+  get chosenEnvironment(): Readonly<Record<string, string>> {
+    const { context, endpoints } = this.options;
+    return (context ?? endpoints) === undefined ? {} : this.environment;
+  }
+
   read<Result>(send: Send<Result>): Promise<Result> {
     return this.reach(() => send(this.#asking(), { signal: this.#nobodyAnswers.signal }));
   }

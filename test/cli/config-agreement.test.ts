@@ -102,6 +102,14 @@ test("with --context, a command does not inherit another cluster's token", () =>
   expect(sessionOf({ context: 'local' }, variables).environment['SYNOD_TOKEN_FILE']).toBe('');
 });
 
+test('without an option for the cluster, a service gets no variable that overrides its own', () => {
+  const variables = { XDG_CONFIG_HOME: temporaryFolder() };
+  expect(sessionOf({}, variables).chosenEnvironment).toEqual({});
+  expect(sessionOf({ context: 'local' }, variables).chosenEnvironment).toMatchObject({
+    SYNOD_CONTEXT: 'local',
+  });
+});
+
 test.each(['SYNOD_CONTEXT', 'SYNOD_ENDPOINTS'])('an empty %s names no cluster', (name) => {
   const variables = { XDG_CONFIG_HOME: temporaryFolder(), [name]: '' };
   expect(() => destinationOf({}, variables, () => {})).toThrow(`${name} is empty`);

@@ -38,7 +38,7 @@ export function exec({ options, program, session }: Call<ExecOptions>): Promise<
   const read = async (): Promise<Version> => {
     const keys = await follower.read();
     const variables = Object.fromEntries(fitting(variablesOf(keys, options)));
-    const environment = { ...session.environment, ...variables };
+    const environment = { ...session.chosenEnvironment, ...variables };
     return { name: `revision ${keys.revision}`, environment };
   };
   const check = async ({ environment }: Version): Promise<void> => {

@@ -83,7 +83,7 @@ export async function render({
   const output = new OutputPath(to, isFolder, modeOf(options.mode));
   await output.claim();
   const run = (what: string, command: string, file: string) =>
-    runCommand({ what, command, args: [file], environment: session.environment, timeoutMs });
+    runCommand({ what, command, args: [file], environment: session.chosenEnvironment, timeoutMs });
   const write = async (): Promise<void> => {
     const { content, revision } = await rendered();
     const hasChanged = await output.replace(content, {
