@@ -26,6 +26,7 @@ import type { Trace } from '../trace/trace.ts';
 import { appliedCompaction } from './applied-compaction.ts';
 import { contentName } from './content.ts';
 import { Histories, type ReadCall } from './histories.ts';
+import { LOCK_NAMES } from './lease-client.ts';
 import { PatientCalls } from './patient-calls.ts';
 import { type AgeCheck, Reads } from './reads.ts';
 import { type Wallets, WORLD } from './wallets.ts';
@@ -258,7 +259,8 @@ export class Calls {
     this.#writes.checkAll();
     const { ghost, keys } = this.#options;
     const firstApplied = (slot: Slot): number | undefined => this.#firstApplied.get(slot);
-    return new Histories(ghost, keys).check(this.#writes.all, this.#readCalls, firstApplied);
+    const histories = new Histories(ghost, [...keys, ...LOCK_NAMES]);
+    return histories.check(this.#writes.all, this.#readCalls, firstApplied);
   }
 
   /** Call when a replica has applied this slot. */

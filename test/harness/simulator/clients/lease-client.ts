@@ -78,6 +78,10 @@ interface LeaseRequest {
   readonly think: number;
 }
 
+/** Each lock's election has a key of the same name. */
+export const LOCK_NAMES = ['l1', 'l2'] as const;
+const [BUSY_LOCK, QUIET_LOCK] = LOCK_NAMES;
+
 /** How many leases and fences it remembers. */
 const MAX_KNOWN = 4;
 const MAX_BYTES = 6;
@@ -120,7 +124,7 @@ export class LeaseClient {
       kind: random.pick(KINDS),
       at: random.next(),
       key: random.pick(keys),
-      name: random.pick(['l1', 'l1', 'l2']),
+      name: random.pick([BUSY_LOCK, BUSY_LOCK, QUIET_LOCK]),
       ttlMs: random.pick(ttlsMs),
       waitMs: random.pick(ttlsMs),
       which: random.next() ** 0.5,
