@@ -48,3 +48,6 @@ export function markedRevision(number: number): number {
 export function numberOfMark(revision: number): number | undefined {
   return revision < FIRST_MARK ? undefined : revision - FIRST_MARK;
 }
+
+/** Each lock's election has a key of the same name. */
+export const LOCK_NAMES = ['l1', 'l2'] as const;

@@ -18,7 +18,7 @@ import type { Random } from '../random.ts';
 import type { SimulatedReplica } from '../replica/simulated-replica.ts';
 import type { VirtualTime } from '../time/virtual-time.ts';
 import type { Calls } from './calls.ts';
-import { markedContent } from './content.ts';
+import { LOCK_NAMES, markedContent } from './content.ts';
 
 export interface LeaseClientOptions {
   readonly number: number;
@@ -78,8 +78,6 @@ interface LeaseRequest {
   readonly think: number;
 }
 
-/** Each lock's election has a key of the same name. */
-export const LOCK_NAMES = ['l1', 'l2'] as const;
 const [BUSY_LOCK, QUIET_LOCK] = LOCK_NAMES;
 
 /** How many leases and fences it remembers. */
