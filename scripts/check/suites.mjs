@@ -117,6 +117,7 @@ export const SUITES = {
       ...['explore', 'fuzz --seeds 2000'].map(script),
       script('mutants --quick --baseline 0 --only M01,M06b,M13,M14,M23a'),
       tests('search', 2),
+      script('simulate --from 41 --seeds 200'),
     ],
     steps: [],
   },

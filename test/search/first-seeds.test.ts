@@ -1,7 +1,7 @@
 /**
  * A fixed set of simulated worlds. Messages are lost, duplicated, reordered and delayed, links are
  * cut, replicas crash and lose unsynced data, processes stop and disks hang. Every invariant is
- * checked at every event. `seeds.test.ts` runs more seeds.
+ * checked at every event. `thorough/seeds.test.ts` runs more seeds.
  */
 import { describe, expect, test } from 'vitest';
 import { PROBES, type ProbeName } from '../harness/simulator/probes/probes.ts';

@@ -9,8 +9,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { commandOf } from '../../src/dev/local-cluster/orphans.ts';
 import { waitFor } from '../../src/dev/processes/wait.ts';
 import { buildMutant } from '../support/mutant-build.ts';
-import { freeBasePort, makeFolder, runProgram } from './launcher.ts';
-import { CANARY, LIMIT_MS, SingleReplica } from './single-replica.ts';
+import { freeBasePort, makeFolder, runProgram } from '../processes/launcher.ts';
+import { CANARY, LIMIT_MS, SingleReplica } from '../processes/single-replica.ts';
 import { WRITES_FAIL } from '../support/mutations.ts';
 
 const MAIN = ['--disable-proto=delete', 'dist/src/main.js'];

@@ -1,10 +1,10 @@
 /** The client gives back locks, leases and keys for which the program has no handle any more. */
 import { once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';
-import { type Client, connect } from '../../src/client/client.ts';
-import { useSteppedClock } from '../support/fake-clock.ts';
-import { eventually } from '../support/until.ts';
-import { startStore } from './store.ts';
+import { type Client, connect } from '../../../src/client/client.ts';
+import { useSteppedClock } from '../../support/fake-clock.ts';
+import { eventually } from '../../support/until.ts';
+import { startStore } from '../store.ts';
 
 const LONG = { ttlMs: 600_000 };
 

@@ -1,7 +1,7 @@
 /** More simulated worlds than `npm test` has time for. */
 import { describe, expect, test } from 'vitest';
-import { POSSIBLE_PAIRS } from '../harness/simulator/swarm/features.ts';
-import { lacksOf, runWorld } from '../harness/simulator/tests/worlds.ts';
+import { POSSIBLE_PAIRS } from '../../harness/simulator/swarm/features.ts';
+import { lacksOf, runWorld } from '../../harness/simulator/tests/worlds.ts';
 
 /** `test/search/first-seeds.test.ts` runs the seeds before this one. */
 const FIRST = 41;
