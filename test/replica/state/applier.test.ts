@@ -465,7 +465,7 @@ describe('values on the disk', () => {
   });
 
   test('are loaded together if they are as short as a boolean', () => {
-    const bench = withValues(['a', 'b'], 'false'.padEnd(12));
+    const bench = withValues(['a', 'b'], 'false'.padEnd(7));
     bench.push(2, put('a', 'n/a'), put('b', 'n/a'));
     bench.settle();
     expect(bench.store.loads).toEqual([['a', 'b']]);
