@@ -3,14 +3,14 @@ import { existsSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import path from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { loadNewMember } from '../../src/cli/backup/new-member.ts';
-import { restore } from '../../src/cli/backup/restore.ts';
-import { recover } from '../../src/cli/recover/recover.ts';
-import { settingsIn } from '../../src/config/flags.ts';
-import type { ConfigSources } from '../../src/config/setting-sources.ts';
-import { notice, reasonFields } from '../../src/notices/notice.ts';
-import { startStore } from '../client/store.ts';
-import { temporaryFolder } from '../support/temporary-folder.ts';
+import { loadNewMember } from '../../../src/cli/backup/new-member.ts';
+import { restore } from '../../../src/cli/backup/restore.ts';
+import { recover } from '../../../src/cli/recover/recover.ts';
+import { settingsIn } from '../../../src/config/flags.ts';
+import type { ConfigSources } from '../../../src/config/setting-sources.ts';
+import { notice, reasonFields } from '../../../src/notices/notice.ts';
+import { startStore } from '../../client/store.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 test('whoever names no configuration is told how to', () => {
   const settings = { flags: settingsIn(['--replica-id=1']), env: {} };

@@ -1,10 +1,10 @@
 /** The rules of repairs hold in every order of events, and the search finds wrong ones. */
 import { expect, test } from 'vitest';
-import { isVoter, type Membership, votersOf } from '../../../src/paxos/membership.ts';
-import { explore } from '../../harness/explorer/explorer.ts';
-import { RepairSystem } from '../../harness/explorer/repairs/repair-system.ts';
-import { REPAIR_RULES, type RepairRules } from '../../harness/explorer/repairs/rules.ts';
-import { REPAIR_SCOPES } from '../../harness/explorer/repairs/scopes.ts';
+import { isVoter, type Membership, votersOf } from '../../src/paxos/membership.ts';
+import { explore } from '../harness/explorer/explorer.ts';
+import { RepairSystem } from '../harness/explorer/repairs/repair-system.ts';
+import { REPAIR_RULES, type RepairRules } from '../harness/explorer/repairs/rules.ts';
+import { REPAIR_SCOPES } from '../harness/explorer/repairs/scopes.ts';
 
 test.each(['three', 'four'] as const)('with %s members, every state is sound', (name) => {
   const { reached, verdict, violation } = explore(new RepairSystem(REPAIR_SCOPES[name]));

@@ -2,10 +2,10 @@
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { codingFor } from '../../src/http/web-ui/files.ts';
-import { ADMIN_TOKEN } from './openapi/provoked-responses.ts';
-import { type HttpFixture, startHttp } from './http-fixture.ts';
-import { call } from './raw-client.ts';
+import { codingFor } from '../../../src/http/web-ui/files.ts';
+import { ADMIN_TOKEN } from '../openapi/provoked-responses.ts';
+import { type HttpFixture, startHttp } from '../http-fixture.ts';
+import { call } from '../raw-client.ts';
 
 const SCRIPT = 'page-BJLL_sX5.js';
 const text = readFileSync(`test/http/web-ui-files/${SCRIPT}`, 'utf8');

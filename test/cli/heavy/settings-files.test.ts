@@ -2,12 +2,12 @@
 import { execFileSync } from 'node:child_process';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { shellText } from '../../src/cli/config/env-writer.ts';
-import { formatOfName } from '../../src/cli/config/formats.ts';
-import { fileEntries } from '../../src/cli/config/settings-file.ts';
-import { withStoredNames } from '../../src/cli/config/stored-names.ts';
-import { Item } from '../../src/client/item.ts';
-import { anyValue, envFileOf, isWritten, ORDINARY_VALUES } from '../support/env-values.ts';
+import { shellText } from '../../../src/cli/config/env-writer.ts';
+import { formatOfName } from '../../../src/cli/config/formats.ts';
+import { fileEntries } from '../../../src/cli/config/settings-file.ts';
+import { withStoredNames } from '../../../src/cli/config/stored-names.ts';
+import { Item } from '../../../src/client/item.ts';
+import { anyValue, envFileOf, isWritten, ORDINARY_VALUES } from '../../support/env-values.ts';
 
 /** Strings are in quotes, and literals are not. */
 async function read(name: string, text: string, isStated = false) {

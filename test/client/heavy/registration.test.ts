@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { connect } from '../../src/client/client.ts';
-import { fetchOf, transportOf } from '../../src/client/transport.ts';
-import { Random } from '../harness/simulator/random.ts';
-import { useFakeClock } from '../support/fake-clock.ts';
-import { eventually } from '../support/until.ts';
-import { ModelCluster } from './model-cluster.ts';
-import { A } from './replicas.ts';
-import { startStore } from './store.ts';
+import { connect } from '../../../src/client/client.ts';
+import { fetchOf, transportOf } from '../../../src/client/transport.ts';
+import { Random } from '../../harness/simulator/random.ts';
+import { useFakeClock } from '../../support/fake-clock.ts';
+import { eventually } from '../../support/until.ts';
+import { ModelCluster } from '../model-cluster.ts';
+import { A } from '../replicas.ts';
+import { startStore } from '../store.ts';
 
 async function start() {
   const { store } = await startStore();

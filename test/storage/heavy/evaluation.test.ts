@@ -5,7 +5,7 @@ import { transactionSteps } from '../../../src/kv/transactions/apply-transaction
 import { NEWEST_LEVEL } from '../../../src/paxos/cluster-level.ts';
 import { contextAt } from '../../kv/store.ts';
 import { put, puts, replicaAt, txn } from '../../replica/engine-applier.ts';
-import { called } from './engines.ts';
+import { called } from '../engine/engines.ts';
 
 const LIST = { type: 'list', start: '', limit: 1000, keysOnly: false } as const;
 const READS = {

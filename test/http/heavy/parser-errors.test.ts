@@ -1,8 +1,8 @@
 /** The response to a request that stops halfway or exceeds a limit of Node's parser. */
 import { once } from 'node:events';
 import { afterEach, expect, test } from 'vitest';
-import { startHttp, type HttpFixture } from './http-fixture.ts';
-import { openSocket, sendRaw } from './raw-client.ts';
+import { startHttp, type HttpFixture } from '../http-fixture.ts';
+import { openSocket, sendRaw } from '../raw-client.ts';
 
 let http: HttpFixture;
 

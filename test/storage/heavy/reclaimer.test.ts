@@ -11,7 +11,7 @@ import type {
 import type { Entry } from '../../../src/storage/database/database.ts';
 import type { StateView } from '../../../src/storage/state/state-view.ts';
 import { flush } from '../calls.ts';
-import { called, open, readWhole, settle, write } from './engines.ts';
+import { called, open, readWhole, settle, write } from '../engine/engines.ts';
 
 const KEYS = 400;
 const TENANTS = 20;

@@ -6,7 +6,7 @@ import type { Operation } from '../../../src/kv/operation.ts';
 import { until } from '../../support/until.ts';
 import { type HttpFixture, startHttp } from '../http-fixture.ts';
 import { call, openSocket } from '../raw-client.ts';
-import { addToken, bearer, creationOf, order, revoke, textOf, turnOn } from './tokens.ts';
+import { addToken, bearer, creationOf, order, revoke, textOf, turnOn } from '../access/tokens.ts';
 
 const ON: Operation = { type: 'accessSwitch', isOn: true };
 const OFF: Operation = { type: 'accessSwitch', isOn: false };
