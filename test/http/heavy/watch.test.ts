@@ -1,11 +1,11 @@
 /** Watches send every event once and in order, and can be continued wherever they end. */
 import { get, type IncomingMessage } from 'node:http';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import type { NotDoneReason } from '../../src/replica/outcomes.ts';
-import { startHttp, type HttpFixture } from './http-fixture.ts';
-import { until } from '../support/until.ts';
-import { hastenHeartbeats } from './quick-heartbeats.ts';
-import { call, openSocket } from './raw-client.ts';
+import type { NotDoneReason } from '../../../src/replica/outcomes.ts';
+import { startHttp, type HttpFixture } from '../http-fixture.ts';
+import { until } from '../../support/until.ts';
+import { hastenHeartbeats } from '../quick-heartbeats.ts';
+import { call, openSocket } from '../raw-client.ts';
 
 const HEARTBEAT_MS = 40;
 

@@ -1,11 +1,11 @@
 /* oxlint-disable no-thenable -- `then` is a field of the transaction API */
 import { once } from 'node:events';
 import { expect, test, vi } from 'vitest';
-import { connect, LeaseLost, LockHeld } from '../../src/client/client.ts';
-import { startHttp } from '../http/http-fixture.ts';
-import { eventually, until } from '../support/until.ts';
-import { useFakeClock, useSteppedClock } from '../support/fake-clock.ts';
-import { startStore } from './store.ts';
+import { connect, LeaseLost, LockHeld } from '../../../src/client/client.ts';
+import { startHttp } from '../../http/http-fixture.ts';
+import { eventually, until } from '../../support/until.ts';
+import { useFakeClock, useSteppedClock } from '../../support/fake-clock.ts';
+import { startStore } from '../store.ts';
 
 test('a lock has one holder, and its fence guards writes', async () => {
   const { store } = await startStore();
