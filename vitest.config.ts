@@ -17,6 +17,7 @@ const SEARCH = 'test/search/**/*.test.ts';
 export const ISOLATED = [
   'test/cli/heavy/members-apply.test.ts',
   'test/client/heavy/model.test.ts',
+  'test/client/large-writes.test.ts',
   'test/client/readiness-probes.test.ts',
   'test/released/applying-table.test.ts',
   'test/storage/directory/optional-file.test.ts',
