@@ -59,7 +59,7 @@ describe('harder scenarios', () => {
 
   it('a failing seed prints the command that replays it', () => {
     expect(() => eachSeed(1, fail)).toThrow(
-      /SYNOD_SEED=\d+ npx vitest run test\/paxos\/single-decree-network.test.ts -t 'a failing seed/,
+      /SYNOD_SEED=\d+ npx vitest run test\/paxos\/thorough\/single-decree-network.test.ts -t 'a failing seed/,
     );
   });
 
