@@ -7,7 +7,7 @@ import type { Backup } from '../../../src/replica/state/backup.ts';
 import { type HttpFixture, startHttp } from '../http-fixture.ts';
 import { until } from '../../support/until.ts';
 import { call, openSocket } from '../raw-client.ts';
-import { addToken, bearer, changeToken, order, revoke, textOf, turnOn } from './tokens.ts';
+import { addToken, bearer, changeToken, order, revoke, textOf, turnOn } from '../access/tokens.ts';
 
 let http: HttpFixture;
 

@@ -17,7 +17,7 @@ import { run } from '../../cli/undo-commands.ts';
 import { startStore, type StoreFixture } from '../../client/store.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { eventually } from '../../support/until.ts';
-import { turnOn } from './tokens.ts';
+import { turnOn } from '../access/tokens.ts';
 
 const ADMIN = 'the-secret-of-the-admin';
 const KEYS: Rule = { allow: 'write', keys: 'a/' };

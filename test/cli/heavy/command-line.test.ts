@@ -1,11 +1,11 @@
 /** No command ignores a word that it was given. The tests walk the whole tree of commands. */
 import { expect, test } from 'vitest';
-import { wordOf } from '../../src/config/flags.ts';
-import { buildProgram, runCommand } from '../../src/cli/program.ts';
-import type { StrictCommand } from '../../src/process/command-line/strict-command.ts';
-import { readCommandLine } from '../../src/process/command-line/word-reader.ts';
-import { CommandError } from '../../src/process/exit-status.ts';
-import { parsedCommand } from './parsed-command.ts';
+import { wordOf } from '../../../src/config/flags.ts';
+import { buildProgram, runCommand } from '../../../src/cli/program.ts';
+import type { StrictCommand } from '../../../src/process/command-line/strict-command.ts';
+import { readCommandLine } from '../../../src/process/command-line/word-reader.ts';
+import { CommandError } from '../../../src/process/exit-status.ts';
+import { parsedCommand } from '../parsed-command.ts';
 
 const all = (one: StrictCommand): readonly StrictCommand[] => [one, ...one.commands.flatMap(all)];
 

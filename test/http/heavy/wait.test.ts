@@ -1,8 +1,8 @@
 /** `GET` with `If-None-Match` and `Prefer: wait` responses when the key has changed. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { startHttp, type HttpFixture } from './http-fixture.ts';
-import { until } from '../support/until.ts';
-import { call, openSocket } from './raw-client.ts';
+import { startHttp, type HttpFixture } from '../http-fixture.ts';
+import { until } from '../../support/until.ts';
+import { call, openSocket } from '../raw-client.ts';
 
 let http: HttpFixture;
 

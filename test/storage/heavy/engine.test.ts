@@ -13,7 +13,7 @@ import { SPAN_KEYS } from '../../../src/storage/engine/history.ts';
 import { flush, page, write as writeRecords } from '../calls.ts';
 import { IDENTITY, textOf } from '../records.ts';
 import { engineStatus } from '../state-kinds.ts';
-import { called, open, scrub, settle, write } from './engines.ts';
+import { called, open, scrub, settle, write } from '../engine/engines.ts';
 
 const ALL = { start: '', end: undefined };
 const SMALL = { segmentBytes: 8192, checkpointBytes: 4096, workBytes: 2048, spanBytes: 256 };
