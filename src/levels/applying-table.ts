@@ -51,7 +51,7 @@ function rulesOf(level: Level): SlotRules {
     keptTypes: level >= 9,
     // A lock keeps the sender and the note of the request for it. Before, it kept neither.
     lockClaims: level >= 9,
-    // A put fails if it gives a boolean key another value. Before, it was stored.
+    // A put fails if its value does not fit the type of its key. Before, it was stored.
     checkedTypes: level >= 10,
     // A fenced write leaves the key of an election under its lock's lease. Before, it took it off.
     electedKeys: level >= 10,
